@@ -8,7 +8,7 @@ import { perennial, readAdvice, startPerennial, tryPerennial } from "./cluster/w
 const rotate = "rotate all --restart-workloads --yes";
 /** The checks of the workloads. Those of the files do not expect two CAs. */
 const workloadChecks =
-  "production pod|web |storage plugin|DNS|always ready|queue|webhook|reaches the API|etcd client|outside the cluster|client with|business";
+  "production pod|web |storage plugin|DNS|always ready|queue|ledger|webhook|reaches the API|etcd client|outside the cluster|client with|business";
 
 /** Kills the rotation after it has evicted one of an operator's pods, and before its replacement is ready. */
 async function killDuringRestarts(cluster: Cluster): Promise<void> {
@@ -51,7 +51,7 @@ export function testProductionRotation(layout: NonNullable<ClusterOptions["layou
       expect((await tryPerennial(cluster, "verify")).out).toMatch(/ 0 failed.*\n0 critical, 1 warning/);
       await cluster.prove({ only: workloadChecks });
       expect(finish).toBe(
-        "rotate finish --restart-workloads --restart daemonset/kube-system/csi-fuse --ignore secret/kube-system/deployer",
+        "rotate finish --restart-workloads --restart daemonset/kube-system/csi-fuse --restart deployment/prod/ledger --ignore secret/kube-system/deployer",
       );
       await perennial(cluster, readAdvice(await perennial(cluster, `${finish} --yes`)));
       await cluster.prove({

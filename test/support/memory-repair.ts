@@ -292,7 +292,10 @@ export class MemoryRepair extends MemoryObjects {
         if (!this.isTrusted()) this.outages++;
         return null;
       },
-      reinstate: async () => void this.reinstatements++,
+      reinstate: async () => {
+this.reinstatements++;
+return null;
+},
       call: async () =>
         !this.canCall
           ? { state: "not-sent" }

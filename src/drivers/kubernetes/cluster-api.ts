@@ -10,7 +10,7 @@ import { openKeyObjects } from "./key-objects.ts";
 import { readLoopbacks } from "./loopback.ts";
 import { openObjects } from "./objects.ts";
 import { listPodInputs } from "./pod-inputs.ts";
-import { listRestartAccess, reinstateBackend, restartWorkload } from "./restart/restart-workload.ts";
+import { listRestartAccess, reinstateWorkload, restartWorkload } from "./restart/restart-workload.ts";
 
 export interface ClusterApiOptions {
   readonly timer: Timer;
@@ -36,7 +36,7 @@ export function openClusterApi(plainClient: KubeClient, options: ClusterApiOptio
     readLoopbacks: (namespace) => readLoopbacks(client, namespace, requestOptions),
     restart: (request) => restartWorkload({ ...options, client }, request),
     listRestartAccess: (workload, backend) => listRestartAccess(client, workload, backend),
-    reinstate: (request) => reinstateBackend(client, request),
+    reinstate: (request) => reinstateWorkload({ ...options, client }, request),
     call: (caller) => sendTestCall(plainClient, caller),
     close: () => client.close(),
   };

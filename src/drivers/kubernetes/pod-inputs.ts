@@ -61,12 +61,18 @@ async function withUpdateStrategies(
   );
   return pods.map((pod): Pod => {
     const controller = controllers.get(formatWorkload(pod.workload));
-    if (controller === undefined) return pod;
+    if (controller === undefined) {
+      // An unreadable Deployment may have one replica and the default strategy.
+      const maySurge = pod.workload.kind === "deployment" && pod.dataVolume !== null;
+      return maySurge ? { ...pod, workload: { ...pod.workload, stopsFirst: "recreate", hasDowntime: true } } : pod;
+    }
+    const { isOnDelete, stopsFirst } = controller.workload;
     return {
       ...pod,
       workload: {
         ...pod.workload,
-        ...(controller.workload.isOnDelete && { isOnDelete: true }),
+        ...(isOnDelete && { isOnDelete }),
+...(stopsFirst && { stopsFirst }),
         ...(hasDowntime(controller) && { hasDowntime: true }),
       },
     };

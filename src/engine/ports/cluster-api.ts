@@ -104,8 +104,11 @@ interface WorkloadApi {
     workload: Workload,
     backend: Pick<BackendRestart, "keepsReadyPod">,
   ): Promise<readonly RequiredAccess[]>;
-  /** Undoes what an interrupted `restart` has left: gives retiring pods back to their ReplicaSet, and removes its marks. */
-  reinstate(request: Pick<RestartRequest, "workload"> & Pick<BackendRestart, "callers">): Promise<void>;
+  /**
+   * Undoes what an interrupted `restart` has left: gives retiring pods back to their ReplicaSet, removes its marks, and restores
+   * the update strategy. Returns null, or why the strategy is not restored.
+   */
+  reinstate(request: Pick<RestartRequest, "workload"> & Pick<BackendRestart, "callers">): Promise<Reason | null>;
 }
 
 /** The servers behind webhooks and aggregated APIs. */

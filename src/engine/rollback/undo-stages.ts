@@ -1,4 +1,5 @@
 // Rolls back the changes that a run made to Kubernetes API objects, last stage first.
+import { reinstateWorkloads } from "../stages/reinstate-workloads.ts";
 import type { AppError } from "../../core/model/errors.ts";
 import type { StagePlan } from "../../core/model/plan/plan.ts";
 import { type CopyStage, isCopyStage } from "../../core/model/plan/stage.ts";
@@ -36,6 +37,7 @@ export async function undoStages(
   context: RunContext,
   { cause, waits }: { readonly cause: UndoCause; readonly waits: boolean },
 ): Promise<UndoneStages> {
+  await reinstateWorkloads(context);
   const done: PreparedUndo[] = [];
   let missed: AppError | null = null;
   for (const { stage, plan } of stagesToUndo(context)) {

@@ -1,4 +1,5 @@
 // Calls the hooks of the step kinds in a plan. The rest of the engine does not know which operation a plan belongs to.
+import { reinstateWorkloads } from "../stages/reinstate-workloads.ts";
 import { distinct } from "../../core/model/distinct.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { PlanDifference } from "../../core/model/faults.ts";
@@ -67,6 +68,7 @@ export async function withCleanUp<T>(context: RunContext, action: () => Promise<
 
 /** Cleans up a run that an earlier process left open, and that this process does not continue. */
 export async function cleanUpStopped(context: RunContext): Promise<void> {
+  await reinstateWorkloads(context);
   if (await lacksApi(context)) return;
   await callHooks(context, "checkReopened");
   await withCleanUp(context, () => callHooks(context, "cleanUpAfterCrash"));

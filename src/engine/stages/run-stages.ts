@@ -1,5 +1,6 @@
 // Runs the stages that follow the changes on the nodes. Each stage waits for its API server, plans its steps from fresh facts and
 // executes them.
+import { reinstateWorkloads } from "./reinstate-workloads.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import {
@@ -32,6 +33,8 @@ export async function runStages(context: RunContext): Promise<AppError | null> {
     if (!currentRunView(context).allStaged) await seal(context);
     await endStage(context, "nodes");
   }
+  // A resumed stage may skip the restart that was interrupted.
+  await reinstateWorkloads(context);
   for (const stage of stages) {
     if (currentRunView(context).stages.get(stage.id)?.isEnded === true) continue;
     checkSignal(context);

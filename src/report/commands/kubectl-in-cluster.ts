@@ -1,5 +1,5 @@
 // Builds kubectl commands for the cluster that was checked, with every argument quoted.
-import type { Workload } from "../../core/model/cluster/workload.ts";
+import { type AdvisedWorkload, endangersVolume } from "../../core/model/cluster/workload.ts";
 import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
 import { kubectlForTool } from "./kubectl-query.ts";
@@ -23,12 +23,12 @@ export function saveAndDeleteCommand(
   return `${saveObjectsCommand(tool, namespace, objects)} && ${kubectlCommand(tool, namespace, ["delete", ...objects])}`;
 }
 
-/** Returns one `rollout restart` for each namespace. Pods without a controller are left out, because nothing recreates them. */
+/** Returns one `rollout restart` for each namespace. It leaves out single pods, and workloads whose volumes it could damage. */
 export function restartWorkloadCommands(
-  workloads: readonly Pick<Workload, "kind" | "namespace" | "name">[],
+  workloads: readonly AdvisedWorkload[],
   tool: Tool,
 ): readonly string[] {
-  const controlled = workloads.filter(({ kind }) => kind !== "pod");
+  const controlled = workloads.filter((one) => one.kind !== "pod" && !endangersVolume(one));
   return [...new Set(controlled.map(({ namespace }) => namespace))].map((namespace) => {
     const names = controlled
       .filter((one) => one.namespace === namespace)

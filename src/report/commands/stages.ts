@@ -1,4 +1,5 @@
 // Builds the commands that update API objects and restart workloads after a script, a runbook or a files-only run.
+import { isNamedWorkload } from "../../core/checks/restart/select-restart.ts";
 import { formatObjectName, type ObjectName } from "../../core/model/cluster/api-object.ts";
 import { formatWorkload, workloadObject } from "../../core/model/cluster/workload.ts";
 import { parseAddress } from "../../core/model/parse-address.ts";
@@ -51,6 +52,8 @@ export function stageCommand(plan: Plan, tool: Tool): string {
 export interface ManualCommands {
   readonly clusterInfo: string | null;
   readonly restarts: readonly string[];
+  /** The selected workloads that `restarts` leaves out, because their old pods must be gone before new ones start. */
+  readonly stoppedFirst: readonly string[];
   /**
    * The command that lists the workloads that may need a restart. Set if the cluster CA is renewed and pods could not be listed.
    */
@@ -73,6 +76,8 @@ export function manualStageCommands(plan: Plan): ManualCommands {
   const selected = (survey?.workloads ?? [])
     .filter(({ verdict }) => verdict === "restart")
     .map(({ workload }) => workloadObject(workload));
+  const stoppedFirst = (survey?.workloads ?? []).flatMap(({ workload, verdict }) => workload.stopsFirst && (verdict === "restart" || isNamedWorkload(workload, request.namedWorkloads ?? [])) ? workload : []);
+  const rolledOut = [...selected, ...(request.namedWorkloads ?? [])].filter((name) => !stoppedFirst.some((one) => isNamedWorkload(one, [name])));
   const isCaUnsearched = authority !== undefined && !isSearched;
   const scope =
     request.restartsWorkloads === true
@@ -80,7 +85,8 @@ export function manualStageCommands(plan: Plan): ManualCommands {
       : "daemonsets,deployments -n kube-system";
   return {
     clusterInfo: hasClusterInfo === true || isCaUnsearched ? updateClusterInfo(files) : null,
-    restarts: restartCommands(files.path, [...selected, ...(request.namedWorkloads ?? [])]),
+    restarts: restartCommands(files.path, rolledOut),
+stoppedFirst: stoppedFirst.map(formatWorkload),
     listWorkloads: isCaUnsearched ? `kubectl --kubeconfig ${shellQuote(files.path)} get ${scope}` : null,
   };
 }

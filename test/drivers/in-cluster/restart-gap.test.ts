@@ -13,7 +13,7 @@ it.each([
   ["deployment", 1, rolling({ maxUnavailable: 1 }), false],
   ["deployment", 1, hostPort, true],
   ["deployment", 2, hostPort, false],
-  ["deployment", 1, claim, false],
+  ["deployment", 1, claim, true],
   ["deployment", 1, { ...claim, ...rolling({ maxUnavailable: 1 }) }, true],
   ["statefulset", 1, {}, true],
   ["statefulset", 2, {}, false],

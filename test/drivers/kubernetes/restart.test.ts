@@ -176,3 +176,19 @@ describe("a webhook for its own pods, with the strategy Recreate", () => {
     expect([await restart(), seen.events]).toEqual([refusalReasons["last-webhook-pod"], []]);
   });
 });
+
+describe("a Deployment with a claim", () => {
+  const setup = { kind: "deployment", ready: [true], podSpec: { volumes: [{ name: "data", persistentVolumeClaim: {} }] } } as const;
+
+  it("is not stopped against its budget", async () => {
+    const { restart, seen } = restartCluster({ ...setup, minAvailable: 1 });
+    expect([await restart(), seen.events]).toMatchObject([forbidden, []]);
+  });
+
+  it("keeps the strategy Recreate while its old pod does not end, and reports that", async () => {
+    const { restart, objects } = restartCluster(setup);
+    const kept = { code: "strategy-not-restored" };
+    expect([await restart(), await restart()]).toMatchObject([kept, kept]);
+    expect(objects.get("/apis/apps/v1/namespaces/shop/deployments/web")).toMatchObject({ spec: { strategy: { type: "Recreate" } } });
+  });
+});

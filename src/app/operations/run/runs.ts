@@ -1,4 +1,5 @@
 // Implements the commands for existing runs: resume, rollback, close, list, show, report and prune.
+import { listInterruptedRestarts } from "../../../engine/stages/reinstate-workloads.ts";
 import { join } from "node:path";
 import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
@@ -203,16 +204,19 @@ export interface ClosedRun {
 export async function closeOpenRun(target: Target, run: RunId, options: RunOptions): Promise<ClosedRun> {
   const { plan, view } = await showRunOf(target, run);
   const needsRelease = view.allStaged && (plan.repair?.backends.length ?? 0) > 0;
-  if (needsRelease) {
+  const mayHaveChangedStrategy =
+    (target.kind === "hosted" && view.allStaged) || [...view.stages.values()].flatMap(listInterruptedRestarts).length > 0;
+  const names = [...new Set(listAffectedNodes(plan))].toSorted();
+  if (needsRelease || mayHaveChangedStrategy) {
     try {
-      await withPlan(target, plan, (ports) => closeRun(ports, run, { ...options, nodes: [] }));
-      return { skippedNodes: [], isUnreleased: false };
+      const nodes = needsRelease ? [] : names;
+      const swept = await withPlan(target, plan, (ports) => closeRun(ports, run, { ...options, nodes }));
+      return { skippedNodes: nodes.filter((name) => !swept.includes(name)), isUnreleased: false };
     } catch (error) {
       // The run must be closable without its API, because an open run blocks the renewal that may bring the API back.
       if (!isAppError(error) || isAppError(error, "interrupted")) throw error;
     }
   }
-  const names = [...new Set(listAffectedNodes(plan))].toSorted();
   const results = await inParallel(names, maxConcurrentNodes, async (name) => {
     try {
       const place = placeOfNode(target, name);

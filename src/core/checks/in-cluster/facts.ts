@@ -241,6 +241,8 @@ export interface InClusterFacts {
    * are formatted by `formatObjectName`.
    */
   readonly users: ReadonlyMap<string, readonly string[]>;
+  /** The workloads whose volumes a rollout could damage, by their name in `users`. */
+  readonly endangered?: ReadonlyMap<string, Workload>;
   /** False if one of these kinds could not be listed, so that `users` may lack references. */
   readonly hasAllUsers: boolean;
   /** The `status.renewalTime` of each cert-manager Certificate, by the formatted name of its Secret. */

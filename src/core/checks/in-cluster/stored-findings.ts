@@ -122,7 +122,7 @@ function listObjects(objects: readonly { readonly name: string }[]) {
 
 function findDue(
   group: readonly StoredAssessment[],
-  { at, clusterCa }: InClusterFacts,
+  { at, clusterCa, endangered }: InClusterFacts,
   withinMs: number,
 ): Due | null {
   const [original] = group;
@@ -153,7 +153,7 @@ function findDue(
       use,
       users: users.slice(0, maxNames),
       userCount: users.length,
-      workloads: (original.users ?? []).slice(0, maxNames).flatMap(parseWorkload),
+      workloads: (original.users ?? []).slice(0, maxNames).flatMap((user) => endangered?.get(user) ?? parseWorkload(user)),
       copies: group.length - 1,
       owner,
       isOverdue: renewal !== "manual",

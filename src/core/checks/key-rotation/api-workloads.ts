@@ -4,6 +4,7 @@ import {
   findNamingReason,
   formatWorkload,
   groupByWorkload,
+  keepsPods,
   type Workload,
 } from "../../model/cluster/workload.ts";
 import { distinctBy, distinct } from "../../model/distinct.ts";
@@ -53,11 +54,11 @@ export function isSelected(workload: Workload, kind: Credential["kind"], policy:
   return selectRestart(workload, scope, { loadsUpdated: kind === "certificate" }) === "restart";
 }
 
-/** A bare pod is restarted in place, and keeps its token. The replacement of a pod that cannot start would not become Ready either. */
+/** A pod that is restarted in place keeps its token. The replacement of a pod that cannot start would not become Ready either. */
 function isRestartUseless({ kind, pod, refreshedAt }: Held): boolean {
   if (kind !== "projected-token") return false;
   return (
-    findNamingReason(pod.workload) === "bare-pod" || (pod.startedAt === null && refreshedAt !== undefined)
+    keepsPods(pod.workload) || (pod.startedAt === null && refreshedAt !== undefined)
   );
 }
 

@@ -1,7 +1,8 @@
 // Chooses how the pods of a workload are restarted. Every operation uses this policy.
+import { chooseStopFirst } from "./stop-first.ts";
 import type { Controller } from "../../model/cluster/controller.ts";
 import type { EtcdContainer, Pod } from "../../model/cluster/pod.ts";
-import { holdsData, type Workload } from "../../model/cluster/workload.ts";
+import { holdsData, keepsPods, type StopFirstMethod, type Workload } from "../../model/cluster/workload.ts";
 import { allowsHandover, countStopped } from "./restart-gap.ts";
 
 /** A workload just before its restart. The method is never taken from a plan, so that resume and rollback are safe too. */
@@ -36,35 +37,54 @@ export interface RestartRequirements {
 
 /**
  * - `rollout`: change the pod template, as `kubectl rollout restart` does. The controller ignores disruption budgets.
+ * - `recreate`: a rollout with the strategy `Recreate`, so that the old pod has ended before the new one is created.
  * - `eviction`, `deletion`: remove one pod at a time and wait for its replacement.
  * - `in-place`: restart the containers and keep the pods.
  * - `handover`: start new pods, and move the API server's connections to them before the old pods stop.
  */
-export type RestartMethod = "rollout" | "eviction" | "deletion" | "in-place" | "handover";
+export type RestartMethod = "rollout" | "recreate" | "eviction" | "deletion" | "in-place" | "handover";
 
 /**
  * - `data-in-container`: etcd would lose its data in any kind of restart.
  * - `data-in-pod`: the pods have data in an emptyDir, which the approved plan did not show.
+ * - `data-in-ephemeral-volume`: the pods have data in a generic ephemeral volume, which the approved plan did not show.
+ * - `writer-offline`: a pod with a data volume is on an offline node, so nothing can confirm that it has ended.
  * - `last-webhook-pod`: without the only Ready pod, its own replacement would be rejected.
  */
-export type RestartRefusal = "data-in-container" | "data-in-pod" | "last-webhook-pod";
+export type RestartRefusal = "data-in-container" | "data-in-pod" | "data-in-ephemeral-volume" | "writer-offline" | "last-webhook-pod";
 
 export type RestartChoice = { readonly method: RestartMethod } | { readonly refusal: RestartRefusal };
 
 export function chooseRestart(state: WorkloadState, requirements: RestartRequirements): RestartChoice {
   const { workload, controller, pods, stale, admits } = state;
   if (hasOnlyUnrestartable(state)) return { refusal: "data-in-container" };
-  if (mustKeepPods(state)) return { method: "in-place" };
+  const stopsFirst = findStopFirst(state);
+  if (stopsFirst !== null && stale.some(({ node }) => state.offlineNodes.includes(node)))
+    return { refusal: "writer-offline" };
+  if (stopsFirst === "in-place" || mustKeepPods(state)) return { method: "in-place" };
+  if (!workload.hasEphemeralData && stale.some((pod) => pod.workload.hasEphemeralData))
+    return requirements.restoresService ? { method: "in-place" } : { refusal: "data-in-ephemeral-volume" };
   if (!holdsData(workload) && stale.some((pod) => holdsData(pod.workload))) return { refusal: "data-in-pod" };
   const stopsReadyPod = stale.some(({ isReady }) => isReady);
   if (requirements.prefersHandover && stopsReadyPod && controller !== null && allowsHandover(controller))
     return { method: "handover" };
   if (admits === "own-pods" && wouldStopAll(state) && countReady(pods) === 1)
-    return { refusal: "last-webhook-pod" };
+    return stopsFirst === null ? { refusal: "last-webhook-pod" } : { method: "in-place" };
+  if (stopsFirst !== null) return { method: stopsFirst };
   // An operator may also guard its pods with a webhook for evictions.
   if (controller === null) return { method: "eviction" };
   if (canRollOut(controller, state, requirements)) return { method: "rollout" };
   return { method: isBudgeted(state, requirements) ? "eviction" : "deletion" };
+}
+
+function findStopFirst({ controller, stale }: WorkloadState): StopFirstMethod | null {
+  if (controller === null) return stale.some(({ workload }) => workload.stopsFirst) ? "in-place" : null;
+  // Replicas do not share a claim if only one of them could ever start, as with ReadWriteOnce on several nodes.
+  const writers = stale.filter((pod) => pod.dataVolume !== null && pod.containers.some(({ imageId }) => imageId !== ""));
+  const hasSoleWriter = controller.workload.kind === "deployment" && stale.length > 1 && writers.length === 1;
+  // The ReplicaSet of an older template replaces its own pods.
+  const [method] = [controller.template, ...stale].flatMap((one) => chooseStopFirst(controller, one) ?? []);
+  return method ?? (hasSoleWriter ? "in-place" : null);
 }
 
 /**
@@ -80,14 +100,16 @@ export function isBudgeted(
   return hasBudget && (controller === null || !pods.every(isDown));
 }
 
-/** Returns what a restart without a handover does to single pods. In place, it checks the budgets with a dry run of an eviction. */
+/** Returns what a restart without a handover does to single pods. Without an eviction, a dry run of one checks the budgets. */
 export function listPodVerbs(
   state: WorkloadState,
   requirements: RestartRequirements,
 ): readonly ("patch" | "delete" | "evict")[] {
   const choice = chooseRestart(state, { ...requirements, prefersHandover: false });
   if ("refusal" in choice || choice.method === "rollout") return [];
-  if (choice.method === "in-place") return isBudgeted(state, requirements) ? ["patch", "evict"] : ["patch"];
+  const dryRun = isBudgeted(state, requirements) ? (["evict"] as const) : [];
+  if (choice.method === "recreate") return dryRun;
+  if (choice.method === "in-place") return ["patch", ...dryRun];
   return [choice.method === "eviction" ? "evict" : "delete"];
 }
 
@@ -127,7 +149,7 @@ export function countReady(pods: readonly Pod[]): number {
 
 function mustKeepPods(state: WorkloadState): boolean {
   const { workload, pods, staysOnNode } = state;
-  if (workload.kind === "pod" && workload.owner === undefined) return true;
+  if (keepsPods(workload)) return true;
   const etcd = findEtcd(state);
   if (etcd.some(({ lifetime }) => (lifetime === "node" ? !staysOnNode : lifetime !== "persistent")))
     return true;

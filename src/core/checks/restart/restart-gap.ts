@@ -3,7 +3,7 @@ import type { Controller } from "../../model/cluster/controller.ts";
 
 /** Checks that a workload's settings let old and new pods run at the same time. */
 export function allowsHandover({ workload, isRecreated, allowsSurge, hasClaim }: Controller): boolean {
-  return workload.kind === "deployment" && !isRecreated && allowsSurge && !hasClaim;
+  return workload.kind === "deployment" && !isRecreated && allowsSurge && !hasClaim && !workload.stopsFirst;
 }
 
 /** Checks whether the restart of a backend leaves it without a Ready pod for a while. */
@@ -13,16 +13,17 @@ export function hasRestartGap(controller: Controller): boolean {
   return ready > 0 && countStopped(controller) >= ready;
 }
 
-/** Checks whether a workload's settings let a restart stop all replicas. A DaemonSet has none, because each pod serves its node. */
+/** Checks whether a restart can stop all replicas. A DaemonSet counts only if its restart must forgo the surge that it asks for. */
 export function hasDowntime(controller: Controller): boolean {
-  return (
-    controller.workload.kind !== "daemonset" && countStopped(controller) >= Math.max(controller.replicas, 1)
-  );
+  const { workload, replicas } = controller;
+  if (workload.kind === "daemonset") return workload.stopsFirst !== undefined;
+  return countStopped(controller) >= Math.max(replicas, 1);
 }
 
 /** Returns the largest number of pods that are unavailable during a rollout. */
 export function countStopped(controller: Controller): number {
   const { workload, isRecreated, isPaused, allowsSurge, excludesOwnPods } = controller;
+  if (workload.stopsFirst) return 1;
   if (isRecreated) return Number.POSITIVE_INFINITY;
   const needsRoom = workload.kind !== "deployment" || isPaused || !allowsSurge || excludesOwnPods;
   return Math.max(needsRoom ? 1 : 0, countUnavailable(controller));

@@ -1,6 +1,6 @@
 // Decides which workloads restart together, and in which order.
 import { splitIntoBatches } from "../../model/batches.ts";
-import { groupByRestartOrder, holdsData, type Workload } from "../../model/cluster/workload.ts";
+import { groupByRestartOrder, mergeRisks, type Workload } from "../../model/cluster/workload.ts";
 import { replicaKey } from "./owned-pods.ts";
 
 /** A workload, or the pods of one owner. */
@@ -36,7 +36,7 @@ function toUnits<T extends { readonly workload: Workload }>(all: readonly T[]): 
   for (const item of all) {
     const key = replicaKey(item.workload);
     const unit = units.get(key) ?? { workload: item.workload, items: [] };
-    if (holdsData(item.workload)) unit.workload = item.workload;
+    unit.workload = mergeRisks(item.workload, unit.workload);
     unit.items.push(item);
     units.set(key, unit);
   }

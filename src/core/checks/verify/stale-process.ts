@@ -27,7 +27,7 @@ declare module "../../model/checks/finding.ts" {
       readonly isNewer?: true;
       /** Set if the process reloads its files automatically, within about a minute. */
       readonly reloads?: true;
-      /** `kubectl rollout restart` would lose etcd's data or skip pods, so it must not be advised. */
+      /** `kubectl rollout restart` could damage data or skip pods, so it must not be advised. */
       readonly isRolloutUnsafe?: true;
       /** Set if `renew` does not restart the process. */
       readonly isManual?: true;
@@ -99,6 +99,7 @@ function allowsRollout(startability: Startability | undefined): boolean {
   return startability?.state === "can"
     ? startability.method === undefined
     : startability?.state === "cannot" &&
+!startability.stopsFirst &&
         startability.why !== "pods-forbidden" &&
         startability.why !== "budget";
 }
@@ -132,6 +133,7 @@ function subjectOfReason(reason: RestartReason): string {
     case "settings-change":
     case "stale-tokens":
     case "in-place":
+    case "stops-first":
     case "loopback-certificate":
       return "";
   }

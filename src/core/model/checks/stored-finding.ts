@@ -1,7 +1,7 @@
 // The certificates that findings describe: those of a kubeconfig and its API server, and those in Secrets and ConfigMaps. Times are ms since the epoch.
 import type { ObjectName } from "../cluster/api-object.ts";
 import type { CertificateOwner } from "../cluster/in-cluster.ts";
-import type { Workload } from "../cluster/workload.ts";
+import type { AdvisedWorkload } from "../cluster/workload.ts";
 
 /** A certificate that a connection with a kubeconfig depends on. `server-ca` is a CA that the API server presents. */
 export type AccessRole = "client" | "kubeconfig-ca" | "server" | "server-ca" | "cluster-ca";
@@ -47,7 +47,7 @@ export interface StoredCertificate {
   readonly users: readonly string[];
   readonly userCount: number;
   /** The workloads among `users`. */
-  readonly workloads: readonly Omit<Workload, "hasEmptyDir">[];
+  readonly workloads: readonly AdvisedWorkload[];
   /** The number of other objects that hold a copy and have no finding. */
   readonly copies: number;
   readonly owner: CertificateOwner | null;

@@ -24,9 +24,13 @@ export interface Controller {
   /** True if `spec.replicas` is 0. */
   readonly isScaledDown: boolean;
   readonly isPaused: boolean;
+  /** True if an operator or a GitOps controller may revert a change of the spec at any moment. */
+  readonly isReconciled: boolean;
   /** True if the strategy is `Recreate`. */
   readonly isRecreated: boolean;
   readonly allowsSurge: boolean;
+  /** A number or a percentage. */
+  readonly maxSurge: number | string;
   /** A number or a percentage. */
   readonly maxUnavailable: number | string;
   readonly partition: number;

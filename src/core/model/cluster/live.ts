@@ -156,14 +156,16 @@ export type NotStartable =
  */
 export type Startability =
   /** `method` is set for a workload that a rollout must not or cannot restart. */
-  | { readonly state: "can"; readonly method?: "delete-pods" | "in-place"; readonly hasBudget?: true }
+  | { readonly state: "can"; readonly method?: "delete-pods" | "in-place" | "recreate"; readonly hasBudget?: true;
+/** Set if it is down during the restart, to protect its data volume. */
+readonly stopsFirst?: true }
   /** An etcd pod that does not keep its data on a volume, so that any restart would delete the data. */
   | { readonly state: "reload-only" }
   /** A container that might not start again, or whose peers may depend on it. Only the operator restarts it. */
   | { readonly state: "manual" }
   /** It is not running, but an earlier run recorded its command line. */
   | { readonly state: "recorded"; readonly command: string; readonly recordedAt: number }
-  | { readonly state: "cannot"; readonly why: NotStartable; readonly budget?: BudgetName };
+  | { readonly state: "cannot"; readonly why: NotStartable; readonly budget?: BudgetName; readonly stopsFirst?: true };
 
 /** A PodDisruptionBudget that never allows a restart. */
 export interface BudgetName {
@@ -240,6 +242,7 @@ export type RestartReason =
   | { readonly code: "mounts-secret" }
   /** The containers are restarted and the pods are kept, to protect etcd's data. */
   | { readonly code: "in-place" }
+  | { readonly code: "stops-first" }
   | { readonly code: "holds-expired"; readonly slot: SlotId }
   /** The process still has the old certificates of renewed CAs in memory. `notAfter` is their earliest expiry date. */
   | { readonly code: "holds-authority"; readonly authorities: readonly string[]; readonly notAfter: number }

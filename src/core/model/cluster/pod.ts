@@ -28,6 +28,8 @@ export interface PodTemplate {
   /** The Secrets that a flag tells it to read through the API: the default certificate of ingress-nginx. */
   readonly watchedObjects: readonly string[];
   readonly hostPaths: readonly string[];
+  /** Where it can write data that outlives it: in a hostPath volume (`node`), or only in claims and network volumes. */
+  readonly dataVolume: Extract<DataLifetime, "node" | "persistent"> | null;
   /** The longest lifetime of the mounted projected tokens; null if there is none. */
   readonly projectedSeconds: number | null;
   readonly graceSeconds: number;

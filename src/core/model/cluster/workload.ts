@@ -11,12 +11,24 @@ export interface WorkloadName {
   readonly name: string;
 }
 
+/**
+ * How a restart ends an old process before it starts the new one (ADR 0040).
+ * - `recreate`: a rollout with the strategy `Recreate`.
+ * - `in-place`: the kubelet restarts the containers, and the pods are kept.
+ */
+export const stopFirstMethods = ["recreate", "in-place"] as const;
+export type StopFirstMethod = (typeof stopFirstMethods)[number];
+
 /** The unit of a restart. Plans, journals and JSON output contain it, so a new field must be optional. */
 export interface Workload extends WorkloadName {
   /** True if the pods have an emptyDir volume, whose contents a restart deletes. */
   readonly hasEmptyDir: boolean;
   /** Set if every emptyDir volume is known to be scratch space. */
   readonly isScratchOnly?: true | undefined;
+  /** Set if the pods may have data in a generic ephemeral volume, which is deleted with its pod. */
+  readonly hasEphemeralData?: true | undefined;
+  /** Set if the controller could start a new pod while the old one still writes to their data volume. */
+  readonly stopsFirst?: StopFirstMethod | undefined;
   /** Set if the pods use the node's network, as those of a network plugin do. */
   readonly usesHostNetwork?: true | undefined;
   /** Set if the update strategy is `OnDelete`. */
@@ -31,18 +43,33 @@ export interface Workload extends WorkloadName {
   readonly runsOnce?: true | undefined;
 }
 
-export type NamingReason = "bare-pod" | "job" | "storage-plugin" | "on-delete" | "empty-dir";
+export type NamingReason = "bare-pod" | "job" | "storage-plugin" | "on-delete" | "empty-dir" | "ephemeral-volume" | "data-volume";
 
 /** Returns why a workload is restarted only if `--restart` names it, or null if its restart is safe. */
 export function findNamingReason(workload: Workload): NamingReason | null {
   if (workload.kind === "pod" && workload.owner === undefined) return "bare-pod";
   if (workload.isStoragePlugin) return "storage-plugin";
   if (workload.runsOnce) return "job";
+  if (workload.hasEphemeralData) return "ephemeral-volume";
   if (holdsData(workload)) return "empty-dir";
+  if (workload.stopsFirst) return "data-volume";
   return workload.isOnDelete ? "on-delete" : null;
 }
 
-/** Checks whether replacing the pods may delete data. */
+/** Checks whether a restart keeps the pods, and with them their projected tokens. */
+export function keepsPods({ kind, owner, stopsFirst }: Workload): boolean {
+  return (kind === "pod" && owner === undefined) || stopsFirst === "in-place";
+}
+
+/** A workload for which a restart with kubectl is advised. */
+export type AdvisedWorkload = WorkloadName & Pick<Workload, "stopsFirst" | "hasEphemeralData">;
+
+/** Checks whether `kubectl rollout restart` or `kubectl delete pod` could corrupt or delete a volume. */
+export function endangersVolume({ stopsFirst, hasEphemeralData }: AdvisedWorkload): boolean {
+  return stopsFirst !== undefined || hasEphemeralData === true;
+}
+
+/** Checks whether replacing the pods may delete data in an emptyDir. */
 export function holdsData({ hasEmptyDir, isScratchOnly }: Workload): boolean {
   return hasEmptyDir && isScratchOnly !== true;
 }
@@ -71,7 +98,7 @@ export function groupByWorkload<T extends { readonly workload: Workload }>(
   return [...groups.values()];
 }
 
-function mergeRisks(a: Workload, b: Workload): Workload {
+export function mergeRisks(a: Workload, b: Workload): Workload {
   const { isScratchOnly, ...merged } = { ...a, ...b, hasEmptyDir: a.hasEmptyDir || b.hasEmptyDir };
   return isScratchOnly && !holdsData(a) && !holdsData(b) ? { ...merged, isScratchOnly } : merged;
 }

@@ -1,4 +1,5 @@
 // The structure of a plan that has a repair. This file is bundled separately, so that other plans do not load the schema library.
+import { stopFirstMethods } from "../../model/cluster/workload.ts";
 import * as v from "valibot";
 
 /** Returns the path of the first field that is missing, unknown or invalid; null if there is none. */
@@ -80,6 +81,8 @@ function buildSchema(): v.GenericSchema {
           name,
           hasEmptyDir: v.boolean(),
           isScratchOnly: v.optional(v.literal(true)),
+hasEphemeralData: v.optional(v.literal(true)),
+stopsFirst: v.optional(v.picklist(stopFirstMethods)),
           isOnDelete: v.optional(v.literal(true)),
           isStoragePlugin: v.optional(v.literal(true)),
           usesHostNetwork: v.optional(v.literal(true)),

@@ -21,7 +21,7 @@ import { callerResources, parseCallers, type ParsedCaller } from "./parse-caller
 import { readBackends } from "./read-backends.ts";
 import { noCsrs, readCsrs } from "./read-csrs.ts";
 import { readClusterCa, readRenewalTimes, readStored } from "./read-stored.ts";
-import { indexUsers, type ParsedWorkload, readReferences, readWorkloads } from "./read-users.ts";
+import { indexEndangered, indexUsers, type ParsedWorkload, readReferences, readWorkloads } from "./read-users.ts";
 import { sendCalls } from "./send-calls.ts";
 
 export interface ReadOptions {
@@ -125,6 +125,7 @@ async function readFacts(reader: ScopedReader, { at, scope, probes }: ReadOption
     ...ofCallers,
     clusterCa,
     users: indexUsers(references.items),
+    endangered: indexEndangered((await workloads).items),
     hasAllUsers: references.isComplete,
     renewalTimes,
     csrs,

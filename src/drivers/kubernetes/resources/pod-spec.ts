@@ -43,7 +43,7 @@ const container = s.object({
 
 /** Volume sources that are known to outlive a pod. */
 const persistentSources = {
-  persistentVolumeClaim: s.present,
+  persistentVolumeClaim: s.objectOrNull({ readOnly: s.flag }),
   nfs: s.present,
   iscsi: s.present,
   fc: s.present,
@@ -53,6 +53,8 @@ const persistentSources = {
   cinder: s.present,
   awsElasticBlockStore: s.present,
   azureDisk: s.present,
+  azureFile: s.present,
+  portworxVolume: s.present,
   gcePersistentDisk: s.present,
   vsphereVolume: s.present,
 };
@@ -60,7 +62,8 @@ const persistentSources = {
 const volume = s.object({
   name: s.text,
   emptyDir: s.present,
-  hostPath: s.objectOrNull({ path: s.text }),
+  ephemeral: s.present,
+  hostPath: s.objectOrNull({ path: s.text, type: s.text }),
   secret: s.objectOrNull({ secretName: s.text, optional: s.flag, items }),
   configMap: projection,
   projected: s.object({

@@ -1,4 +1,5 @@
 // Derives from a pod spec what the pod loads, and how long it may take to stop and to start.
+import { findDataVolume } from "./restart-risks.ts";
 import type { PodTemplate } from "../../../core/model/cluster/pod.ts";
 import { findEtcdContainers } from "./etcd-containers.ts";
 import {
@@ -32,6 +33,7 @@ export function toPodTemplate(
     node: spec.nodeName,
     ...findObjects(spec, namespace),
     hostPaths: spec.volumes.flatMap(({ hostPath }) => hostPath?.path ?? []),
+    dataVolume: findDataVolume(spec),
     projectedSeconds: lifetimes.length === 0 ? null : Math.max(...lifetimes),
     graceSeconds: spec.terminationGracePeriodSeconds,
     startupSeconds: longRunningContainers(spec).reduce((sum, one) => sum + startupSeconds(one), 0),

@@ -1,4 +1,5 @@
 // Parses and reads pods.
+import { findOwnerRisk } from "../../../core/checks/restart/stop-first.ts";
 import type { IPod } from "kubernetes-models/v1/Pod";
 import type { Pod, PodContainer } from "../../../core/model/cluster/pod.ts";
 import type { Workload, WorkloadName } from "../../../core/model/cluster/workload.ts";
@@ -59,9 +60,10 @@ export function parsePodWithTokens(item: unknown, tokens: ReadonlySet<string>): 
   const containers = [...toContainers(fields, true), ...toContainers(fields, false)];
   const caUsers = findCaUsers(fields, tokens);
   const isActive = isActivePod(fields);
+  const controller = findController(fields);
   const scheduled = status.conditions.find(({ type }) => type === "PodScheduled");
   return {
-    workload: { namespace, ...findRestartRisks(spec, template), ...findController(fields) },
+    workload: { namespace, ...findRestartRisks(spec, template), ...controller, ...findOwnerRisk(controller, template) },
     namespace,
     name,
     uid,

@@ -1,4 +1,5 @@
 // Parses and reads Deployments, DaemonSets and StatefulSets.
+import { findControllerRisk } from "../../../core/checks/restart/stop-first.ts";
 import type { IDaemonSet } from "kubernetes-models/apps/v1/DaemonSet";
 import type { IDeployment } from "kubernetes-models/apps/v1/Deployment";
 import type { IStatefulSet } from "kubernetes-models/apps/v1/StatefulSet";
@@ -21,7 +22,7 @@ const limits = { maxUnavailable: s.intOrString, maxSurge: s.intOrString };
 
 export const parseWorkloadFields = s.parser<IDeployment | IDaemonSet | IStatefulSet>()(
   s.object({
-    metadata: s.metadata,
+    metadata: s.object({ ...s.metadataFields, managedFields: s.list(s.object({ manager: s.text })) }),
     spec: s.object({
       replicas: s.numberOr(null),
       paused: s.flag,
@@ -48,6 +49,9 @@ export const parseWorkloadFields = s.parser<IDeployment | IDaemonSet | IStateful
   }),
 );
 
+/** The field managers of Argo CD and Flux. */
+const gitOpsManager = /^(?:argocd|kustomize-controller$|helm-controller$)/;
+
 export function parseController(kind: ControllerKind, item: unknown): Controller {
   const { metadata, spec, status } = parseWorkloadFields(item);
   const { namespace, name, uid, labels } = metadata;
@@ -60,7 +64,8 @@ export function parseController(kind: ControllerKind, item: unknown): Controller
     daemonset: status.numberAvailable,
     statefulset: status.readyReplicas ?? 0,
   };
-  return {
+  const maxSurge = rollingUpdate.maxSurge ?? (kind === "deployment" ? "25%" : 0);
+  const controller: Controller = {
     workload: {
       namespace,
       ...findRestartRisks(pod, template),
@@ -82,8 +87,10 @@ export function parseController(kind: ControllerKind, item: unknown): Controller
     replicas: spec.replicas ?? status.desiredNumberScheduled ?? 1,
     isScaledDown: spec.replicas === 0,
     isPaused: spec.paused,
+isReconciled: metadata.ownerReferences.length > 0 || metadata.managedFields.some(({ manager }) => gitOpsManager.test(manager)),
     isRecreated: type === "Recreate",
-    allowsSurge: rollingUpdate.maxSurge !== 0 && rollingUpdate.maxSurge !== "0%",
+    allowsSurge: type !== "OnDelete" && maxSurge !== 0 && maxSurge !== "0%",
+maxSurge,
     maxUnavailable: rollingUpdate.maxUnavailable ?? (kind === "deployment" ? "25%" : 1),
     partition: spec.updateStrategy.rollingUpdate.partition,
     minReadySeconds: spec.minReadySeconds,
@@ -97,6 +104,7 @@ export function parseController(kind: ControllerKind, item: unknown): Controller
       stalled: status.conditions.find(({ reason }) => reason === "ProgressDeadlineExceeded")?.message ?? null,
     },
   };
+  return { ...controller, workload: { ...controller.workload, ...findControllerRisk(controller) } };
 }
 
 export function controllerPath({ kind, namespace, name }: WorkloadName): string {

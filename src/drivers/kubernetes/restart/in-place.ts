@@ -5,7 +5,7 @@ import type { Pod, PodContainer } from "../../../core/model/cluster/pod.ts";
 import { makeReason, ReasonError } from "../../../core/model/reason.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 import { podPath, readPod } from "../resources/pods.ts";
-import { isExempt, restartInTurn, tryEviction } from "./replace-pods.ts";
+import { isAllowedToStop, restartInTurn } from "./replace-pods.ts";
 import { restartAnnotations, pollWorkload, type WorkloadRestart } from "./workload-restart.ts";
 
 /** The kubelet syncs a pod whose annotations change, and refreshes its Secret volumes a moment later. */
@@ -25,10 +25,8 @@ export async function restartInPlace(restart: WorkloadRestart): Promise<void> {
   signal?.throwIfAborted();
   await restartInTurn(restart, {
     begin: async (stale) =>
-      !restart.isBudgeted ||
       readMark(stale, request.markedAt) !== null ||
-      (await isExempt(restart, stale)) ||
-      tryEviction(restart, stale, { dryRun: true }),
+      isAllowedToStop(restart, stale),
     finish: async (stale) => {
       const previous = readMark(stale, request.markedAt) ?? (await changeImages(restart, stale));
       await awaitContainers(restart, stale, previous);

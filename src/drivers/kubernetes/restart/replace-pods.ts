@@ -37,7 +37,12 @@ export function deletePods(restart: WorkloadRestart): Promise<void> {
   });
 }
 
-export async function tryEviction(
+/** Checks whether the disruption budgets allow stopping a pod by other means than an eviction. */
+export async function isAllowedToStop(restart: WorkloadRestart, pod: Pod): Promise<boolean> {
+  return !restart.isBudgeted || (await isExempt(restart, pod)) || tryEviction(restart, pod, { dryRun: true });
+}
+
+async function tryEviction(
   restart: WorkloadRestart,
   pod: Pod,
   options: { readonly dryRun?: true } = {},
@@ -46,7 +51,7 @@ export async function tryEviction(
 }
 
 /** A pod that is unready with an expired certificate does not recover, so its budget would forbid the eviction forever. */
-export async function isExempt({ client, request, state }: WorkloadRestart, pod: Pod): Promise<boolean> {
+async function isExempt({ client, request, state }: WorkloadRestart, pod: Pod): Promise<boolean> {
   if (!state.hasBudget || !request.expiredPods?.includes(pod.uid) || state.offlineNodes.includes(pod.node))
     return false;
   const current = await readPod(client, pod);

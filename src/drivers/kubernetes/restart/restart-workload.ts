@@ -1,5 +1,6 @@
 // Restarts a workload with the method that `chooseRestart` returns. Every part first reads the cluster, so an interrupted restart
 // is completed by repeating its request.
+import { recreate } from "./recreate.ts";
 import {
   chooseRestart,
   isBudgeted,
@@ -26,11 +27,13 @@ import { mayChangePods, podAccess, readWorkloadState } from "./read-state.ts";
 import { awaitReplacements, deletePods, evictPods } from "./replace-pods.ts";
 import { listRetiring, reinstateRetiring } from "./retiring-pods.ts";
 import { awaitRollout, markTemplate, restoreStrategy, rollOut } from "./rollout.ts";
-import type { RestartOptions, WorkloadRestart } from "./workload-restart.ts";
+import { defaultTimeoutMs, type RestartOptions, type WorkloadRestart } from "./workload-restart.ts";
 
 export const refusalReasons: Readonly<Record<RestartRefusal, Reason>> = {
   "data-in-container": makeReason("restart-loses-data"),
   "data-in-pod": makeReason("empty-dir-added"),
+  "data-in-ephemeral-volume": makeReason("ephemeral-volume-unapproved"),
+  "writer-offline": makeReason("writer-offline"),
   "last-webhook-pod": makeReason("no-room-for-new-pods"),
 };
 
@@ -46,7 +49,7 @@ export async function restartWorkload(
   const { workload, backend } = request;
   const reason = await orFailure(async () => {
     // An interrupted rollout may have changed the strategy.
-    await restoreStrategy(client, workload);
+    await restoreStrategy(options, workload);
     const controller = await readController(client, workload);
     if (controller === null && workload.kind !== "pod")
       return restoresService(request) ? makeReason("workload-gone") : null;
@@ -78,14 +81,15 @@ export async function listRestartAccess(
 }
 
 /** Implements `ClusterApi.reinstate`. */
-export async function reinstateBackend(
-  client: KubeClient,
+export async function reinstateWorkload(
+  options: RestartOptions,
   { workload, callers }: { readonly workload: Workload; readonly callers: readonly CallerRef[] },
-): Promise<void> {
-  await restoreStrategy(client, workload);
+): Promise<Reason | null> {
+  const { client } = options;
   const controller = workload.kind === "deployment" ? await readController(client, workload) : null;
   if (controller !== null) await reinstateRetiring({ client, controller });
   await changeBundles(client, callers, withoutReconnectMark);
+  return orFailure(() => restoreStrategy(options, workload).then(() => null));
 }
 
 async function orFailure(action: () => Promise<Reason | null>): Promise<Reason | null> {
@@ -111,7 +115,7 @@ async function prepare(
   request: RestartRequest,
   controller: Controller | null,
 ): Promise<WorkloadRestart> {
-  const { client, timeoutMs = 180_000, pollMs = request.backend ? 250 : 500 } = options;
+  const { client, timeoutMs = defaultTimeoutMs, pollMs = request.backend ? 250 : 500 } = options;
   const state = await readWorkloadState(client, request, controller);
   return {
     ...options,
@@ -125,7 +129,7 @@ async function prepare(
   };
 }
 
-const methods = { rollout: rollOut, eviction: evictPods, deletion: deletePods, "in-place": restartInPlace };
+const methods = { rollout: rollOut, recreate, eviction: evictPods, deletion: deletePods, "in-place": restartInPlace };
 
 async function execute(restart: WorkloadRestart): Promise<Reason | null> {
   const { state, request, signal } = restart;
@@ -138,7 +142,7 @@ async function execute(restart: WorkloadRestart): Promise<Reason | null> {
   signal?.throwIfAborted();
   if (state.stale.length > 0 || request.pods === null) await methods[choice.method](restart);
   if (request.isControlPlane) return null;
-  return choice.method === "rollout" ? awaitRollout(restart) : awaitReplacements(restart);
+  return choice.method === "rollout" || choice.method === "recreate" ? awaitRollout(restart) : awaitReplacements(restart);
 }
 
 /** Completes or tries a handover. If new pods cannot run next to the old ones, the backend is restarted like any workload. */
@@ -163,6 +167,9 @@ async function restartBackend(
     return execute(await prepare(options, { ...request, pods }, controller));
   }
   // After many rejected pods, a controller waits for minutes before it tries again. A new template makes it try at once.
-  if (lacksPods) await markTemplate(restart);
+  if (lacksPods) {
+    const mayOverlap = controller.workload.kind === "deployment" && controller.workload.stopsFirst !== undefined;
+    await (mayOverlap ? recreate : markTemplate)(restart);
+  }
   return execute(restart);
 }

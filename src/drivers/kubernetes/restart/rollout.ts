@@ -5,10 +5,10 @@ import type { Pod } from "../../../core/model/cluster/pod.ts";
 import type { WorkloadName } from "../../../core/model/cluster/workload.ts";
 import { type Reason, ReasonError, makeReason } from "../../../core/model/reason.ts";
 import { type Json, tryParseJsonBytes } from "../../../core/model/untrusted-json.ts";
-import type { KubeClient } from "../client/client.ts";
+import { endRecreation } from "./recreate.ts";
 import { controllerPath, listSelectedPods, readController } from "../resources/workloads.ts";
 import { listOwnPods } from "./read-state.ts";
-import { awaitPods, restartAnnotations, watchUntil, type WorkloadRestart } from "./workload-restart.ts";
+import { awaitPods, restartAnnotations, type RestartOptions, watchUntil, type WorkloadRestart } from "./workload-restart.ts";
 
 /** Starts a rollout. Repeating it with the same request changes nothing. */
 export async function rollOut(restart: WorkloadRestart): Promise<void> {
@@ -75,7 +75,7 @@ async function makeRoom(restart: WorkloadRestart): Promise<void> {
       return describeRollout(deployment);
     });
   } finally {
-    await restoreStrategy(client, state.workload);
+    await restoreStrategy(restart, state.workload);
   }
 }
 
@@ -95,13 +95,17 @@ function strategyPatch(maxUnavailable: unknown, saved: string | null): Json {
 }
 
 /**
- * Restores the `maxUnavailable` of a Deployment if Perennial changed it for a rollout. Also works after the Perennial process that
- * changed it was killed. Returns whether the value was restored.
+ * Restores the strategy of a Deployment if Perennial changed it for a rollout. Also works after the Perennial process that
+ * changed it was killed. Returns whether it was restored.
+ * @throws ReasonError if that is not safe yet
  */
-export async function restoreStrategy(client: KubeClient, workload: WorkloadName): Promise<boolean> {
+export async function restoreStrategy(options: RestartOptions, workload: WorkloadName): Promise<boolean> {
   if (workload.kind !== "deployment") return false;
-  const saved = (await readController(client, workload))?.marks[savedMaxUnavailable] ?? "";
-  if (saved === "") return false;
+  const { client } = options;
+  const deployment = await readController(client, workload);
+  if (deployment === null) return false;
+  const saved = deployment.marks[savedMaxUnavailable] ?? "";
+  if (saved === "") return endRecreation(options, deployment);
   await client.patch(controllerPath(workload), strategyPatch(tryParseJsonBytes(Buffer.from(saved)), null));
   return true;
 }

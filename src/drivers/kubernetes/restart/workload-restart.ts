@@ -24,6 +24,8 @@ export interface RestartOptions {
   readonly timeoutMs?: number;
 }
 
+export const defaultTimeoutMs = 180_000;
+
 /** A method reports its failure as a `ReasonError`. */
 export interface WorkloadRestart extends RestartOptions {
   readonly request: RestartRequest;
@@ -35,6 +37,8 @@ export interface WorkloadRestart extends RestartOptions {
   readonly timeoutMs: number;
 }
 
+type Wait = WatchRequest & Pick<WorkloadRestart, "pollMs" | "timeoutMs">;
+
 export function restartAnnotations({ markedAt }: RestartRequest): Readonly<Record<string, string>> {
   return { [restartedAtAnnotation]: new Date(markedAt).toISOString() };
 }
@@ -44,7 +48,7 @@ const maxFailedPolls = 3;
 
 /** Polls with the restart's settings until `isDone` returns true. Returns false on timeout. @throws the signal's reason */
 export async function pollWorkload(
-  { timer, pollMs, timeoutMs, signal }: WorkloadRestart,
+  { timer, pollMs, timeoutMs, signal }: Wait,
   isDone: (progress: PollProgress) => Promise<boolean>,
 ): Promise<boolean> {
   let failures = 0;
@@ -65,7 +69,7 @@ export async function pollWorkload(
 }
 
 /** Waits for a condition that depends only on the workload and its pods, and evaluates it after they change. Returns false on timeout. */
-export async function watchUntil(restart: WorkloadRestart, isDone: () => Promise<boolean>): Promise<boolean> {
+export async function watchUntil(restart: Wait, isDone: () => Promise<boolean>): Promise<boolean> {
   let watch: WorkloadWatch | undefined;
   try {
     return await pollWorkload(restart, async ({ attempt }) => {

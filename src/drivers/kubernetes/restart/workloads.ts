@@ -1,4 +1,5 @@
 // Presents the workloads of a hosted control plane as processes that the engine can observe and restart.
+import { hasDowntime } from "../../../core/checks/restart/restart-gap.ts";
 import {
   chooseRestart,
   findUnrestartable,
@@ -20,7 +21,7 @@ import type { Startability } from "../../../core/model/cluster/live.ts";
 import { isRunning, type Pod } from "../../../core/model/cluster/pod.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
-import { type Reason, makeReason } from "../../../core/model/reason.ts";
+import { type Reason, ReasonError, makeReason } from "../../../core/model/reason.ts";
 import type { RestartRequest } from "../../../engine/ports/cluster-api.ts";
 import type { Timer } from "../../../engine/ports/live.ts";
 import type { NodeProcesses, ProcessInstance, ReviveOptions } from "../../../engine/ports/node-processes.ts";
@@ -98,13 +99,23 @@ export function openWorkloads(options: WorkloadsOptions): NodeProcesses {
         const path = parseHostedPath(manifest);
         if (
           path?.kind === "deployments" &&
-          (await query(name, () => restoreStrategy(client, toWorkloadName(path))))
+          (await query(name, () => tryRestore(options, path)))
         )
           restored.push(manifest);
       }
       return restored;
     },
   };
+}
+
+/** A pod that does not end must not block the other workloads. The restart of its own workload reports it. */
+async function tryRestore(options: WorkloadsOptions, path: ObjectPath): Promise<boolean> {
+  try {
+    return await restoreStrategy(options, toWorkloadName(path));
+  } catch (error) {
+    if (error instanceof ReasonError) return false;
+    throw error;
+  }
 }
 
 function describeWorkload({ kind, name, namespace }: ObjectPath): string {
@@ -146,7 +157,7 @@ function isReloadOnly(consumer: string, state: Hosted): boolean {
   return consumer === "etcd" ? findUnrestartable(state).size > 0 : hasOnlyUnrestartable(state);
 }
 
-/** The profile names the workload, which approves the loss of its emptyDir volumes. Those of etcd are always kept. */
+/** The profile names the workload, which approves the loss of its emptyDir volumes. Those of etcd, and ephemeral volumes, are kept. */
 function toRequest({ path }: Hosted, markedAt: number): RestartRequest {
   return {
     workload: { ...toWorkloadName(path), hasEmptyDir: true },
@@ -171,17 +182,20 @@ async function checkRestart(
   const { method } = choice;
   // The health check of a control plane waits for a complete rollout.
   if (hosted.controller.isPaused && method !== "in-place") return { state: "cannot", why: "paused" };
-  const can = { state: "can", ...(state.hasBudget && { hasBudget: true as const }) } as const;
-  if (method === "rollout" || method === "handover") {
+  const { stopsFirst } = hosted.controller.workload;
+  const unsafe = stopsFirst && { stopsFirst: true as const };
+  const can = { state: "can", ...(state.hasBudget && { hasBudget: true as const }), ...(hasDowntime(hosted.controller) && unsafe) } as const;
+  if (method === "rollout" || method === "handover" || method === "recreate") {
     const isAllowed = await client.isAllowed({ verb: "patch", group: "apps", resource, namespace, name });
-    return isAllowed ? can : { state: "cannot", why: "forbidden" };
+    if (!isAllowed) return { state: "cannot", why: "forbidden", ...unsafe };
+    if (method !== "recreate") return can;
   }
   const verbs = listPodVerbs(state, toRequirements(request));
   for (const verb of verbs)
     if (!(await mayChangePods(client, namespace, verb))) return { state: "cannot", why: "pods-forbidden" };
   const budget = verbs.includes("evict") ? await findStrictBudget(client, state) : undefined;
   if (budget !== undefined) return { state: "cannot", why: "budget", budget: { namespace, name: budget } };
-  return { ...can, method: method === "in-place" ? method : "delete-pods" };
+  return { ...can, method: method === "in-place" || method === "recreate" ? method : "delete-pods" };
 }
 
 async function revive(

@@ -80,7 +80,10 @@ async function reinstatePods(context: RunContext): Promise<void> {
   for (const step of listReloads(context).filter((one) => findRecord(context, one) !== undefined)) {
     const { callers } = listRoutes(context, step);
     await context.lock.fence(undefined, { allowUnreachable: true });
-    for (const workload of step.workloads) await currentApi(context).reinstate({ workload, callers });
+    for (const workload of step.workloads) {
+const reason = await currentApi(context).reinstate({ workload, callers });
+if (reason !== null) context.emit({ type: "workload", workload, state: "not-ready", reason });
+}
   }
 }
 

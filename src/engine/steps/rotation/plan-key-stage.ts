@@ -3,9 +3,9 @@ import { isAtRest, listChangeTimes } from "../../../core/checks/key-rotation/api
 import { selectRestarts } from "../../../core/checks/key-rotation/api-workloads.ts";
 import { volumeDelayMs } from "../../../core/model/cluster/pod.ts";
 import {
-  findNamingReason,
   formatWorkload,
   groupByRestartOrder,
+  keepsPods,
 } from "../../../core/model/cluster/workload.ts";
 import type { AnyStep, PhaseId } from "../../../core/model/plan/plan.ts";
 import type {
@@ -61,8 +61,8 @@ async function planRestarts(context: KeyContext): Promise<Groups> {
   const api = currentApi(context);
   const survey = await readPodSurvey(api, policy);
   const due = selectRestarts(survey, policy);
-  // A bare pod keeps its volumes, so the kubelet must refresh them first.
-  if (survey.timeline !== null && due.some(({ workload }) => findNamingReason(workload) === "bare-pod")) {
+  // A pod that is restarted in place keeps its volumes, so the kubelet must refresh them first.
+  if (survey.timeline !== null && due.some(({ workload }) => keepsPods(workload))) {
     const changedAt = Math.max(...listChangeTimes(survey.timeline).map((since) => since ?? 0));
     await api.timer.sleep(Math.max(0, changedAt + volumeDelayMs - survey.now), context.signal);
   }

@@ -1,11 +1,11 @@
 // The procedure of each owner of a certificate inside a cluster, as ordered advice (ADR 0033).
+import { restartWithKubectl } from "../remedies/advice.ts";
 import type { OwnerId } from "../../../core/checks/in-cluster/owner-table.ts";
 import type { ObjectName } from "../../../core/model/cluster/api-object.ts";
 import type { BackendAddress, CallerRef, CertificateOwner } from "../../../core/model/cluster/in-cluster.ts";
-import type { Workload } from "../../../core/model/cluster/workload.ts";
+import type { AdvisedWorkload } from "../../../core/model/cluster/workload.ts";
 import {
   kubectlCommand,
-  restartWorkloadCommands,
   saveAndDeleteCommand,
 } from "../../commands/kubectl-in-cluster.ts";
 import { flags } from "../../flags.ts";
@@ -19,7 +19,7 @@ export interface OwnedCertificate {
   /** The Secret or ConfigMap with the certificate, if it is known. */
   readonly secret: ObjectName | null;
   /** The workloads that load the certificate. */
-  readonly workloads: readonly Pick<Workload, "kind" | "namespace" | "name">[];
+  readonly workloads: readonly AdvisedWorkload[];
   /** null if the certificate does not belong to a backend. */
   readonly address: BackendAddress | null;
   readonly callers?: readonly CallerRef[];
@@ -48,7 +48,7 @@ function splitInstance({ owner, namespace }: Context): readonly [namespace: stri
 }
 
 function restart(code: "restart-owner" | "restart-to-load", { workloads, tool }: Context): readonly Action[] {
-  return restartWorkloadCommands(workloads, tool).map((command) => run(code, command));
+  return restartWithKubectl(code, workloads, tool);
 }
 
 /** Restarts the owner's pods, which are found by their label if the workloads are unknown. */

@@ -1,8 +1,9 @@
 // Advice for remedies that several findings and refusals share.
+import { restartWorkloadCommands } from "../../commands/kubectl-in-cluster.ts";
 import { decodeAddress } from "../../../core/model/address.ts";
 import { decodeCapabilities } from "../../../core/model/cluster/capabilities.ts";
 import type { NamedCluster } from "../../../core/model/cluster/named-cluster.ts";
-import { findNamingReason, formatWorkload, type Workload } from "../../../core/model/cluster/workload.ts";
+import { type AdvisedWorkload, findNamingReason, formatWorkload, type Workload } from "../../../core/model/cluster/workload.ts";
 import type { ErrorParams } from "../../../core/model/errors.ts";
 import type { RefusalCode, SlotsAt } from "../../../core/model/plan/refusal-fields.ts";
 import type { Refusal } from "../../../core/model/plan/refusal.ts";
@@ -33,6 +34,24 @@ export function restartNamed(workloads: readonly Workload[], tool: Tool): Action
   const options = workloads.map((one) => `${flags.restart} ${shellQuote(formatWorkload(one))}`);
   const mayLoseData = workloads.some((one) => findNamingReason(one) !== null);
   return run(mayLoseData ? "restart-named-pods" : "restart-workload", tool(["renew", ...options].join(" ")));
+}
+
+/** Returns the actions that restart `workloads` with kubectl. One whose volume a rollout could damage gets instructions instead. */
+export function restartWithKubectl(
+  code: "restart-owner" | "restart-to-load" | "deadlock-restart" | "repair-restart-workload",
+  workloads: readonly AdvisedWorkload[],
+  tool: Tool,
+): readonly Action[] {
+  return [
+    ...workloads.flatMap((one) => {
+      const params = { workload: formatWorkload(one) };
+      return [
+        ...when(one.hasEphemeralData === true, note("restart-after-saving", params)),
+        ...when(one.stopsFirst !== undefined, note("restart-stopping-first", params)),
+      ];
+    }),
+    ...restartWorkloadCommands(workloads, tool).map((command) => run(code, command)),
+  ];
 }
 
 export function searchManifest(component: string, path: string, tool: Tool): Action {

@@ -1,4 +1,5 @@
 // Advice for errors about repairs that are refused.
+import { restartWithKubectl } from "../remedies/advice.ts";
 import {
   formatRepairTarget,
   type RepairTarget,
@@ -12,7 +13,7 @@ import { mutableCopyName } from "../../../core/plan/repair/mutable-copy.ts";
 import { closestName } from "../../closest-name.ts";
 import { clockCommand } from "../../commands/clock.ts";
 import { failurePolicyCommands } from "../../commands/failure-policy.ts";
-import { kubectlCommand, restartWorkloadCommands } from "../../commands/kubectl-in-cluster.ts";
+import { kubectlCommand } from "../../commands/kubectl-in-cluster.ts";
 import { copyAsMutable } from "../../commands/kubectl-object.ts";
 import { repairTargetsCommand } from "../../commands/repair-targets.ts";
 import { flags } from "../../flags.ts";
@@ -112,9 +113,7 @@ export function adviseRepairRefusal(
 /** Restarts the workloads unless an earlier step does, because a controller waits many minutes before it retries a rejected pod. */
 function startPods({ workloads }: Deadlock, earlier: readonly Action[], tool: Tool): readonly Action[] {
   return [
-    ...restartWorkloadCommands(workloads, tool)
-      .filter((restart) => !earlier.some(({ command }) => command === restart))
-      .map((command) => run("deadlock-restart", command)),
+    ...restartWithKubectl("deadlock-restart", workloads, tool).filter(({ command }) => command === undefined || !earlier.some((one) => one.command === command)),
     ...workloads.map(({ kind, namespace, name }) =>
       run(
         "deadlock-await",
@@ -143,9 +142,7 @@ function adviseCause(refusal: RepairRefusal, tool: Tool, retry: string): readonl
       return [run("repair-external", tool("verify"))];
     case "secret-unknown":
       return [
-        ...restartWorkloadCommands(refusal.workloads, tool).map((command) =>
-          run("repair-restart-workload", command),
-        ),
+        ...restartWithKubectl("repair-restart-workload", refusal.workloads, tool),
         run(refusal.workloads.length > 0 ? "repair-see-product" : "repair-without-restart", tool("verify")),
       ];
     case "secret-missing":

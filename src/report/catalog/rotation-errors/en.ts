@@ -166,6 +166,8 @@ export const rotationErrorsWords = {
         "rotation-empty-dir": restartEffects["empty-dir"],
         "rotation-job": restartEffects.job,
         "rotation-storage-plugin": restartEffects["storage-plugin"],
+"rotation-ephemeral-volume": restartEffects["ephemeral-volume"],
+"rotation-data-volume": restartEffects["data-volume"],
         "rotation-on-delete": restartEffects["on-delete"],
         "rotation-outside-token": restartEffects["outside-token"],
         "rotation-give-up-tokens": "to accept these effects and continue",

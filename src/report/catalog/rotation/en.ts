@@ -25,7 +25,7 @@ export const rotationEn = {
   componentRestarts:
     "The components that load these keys restart, one control-plane node at a time. A kubelet restart keeps the node's pods running, but can briefly mark them unready.",
   withDowntime:
-    "These can be unavailable until a new pod is Ready. To avoid that, first add a replica, resume a paused rollout or change the update strategy:",
+    "These can be unavailable until a new pod is Ready. Unless a workload has a data volume, you can avoid that if you first add a replica, resume a paused rollout or change the update strategy:",
   restarted: "Workloads to restart:",
   notSelected:
     "Workloads that need a restart but are not selected (use --restart-workloads or --restart NAME):",

@@ -46,7 +46,7 @@ export const rotationZh: typeof rotationEn = {
   componentRestarts:
     "加载这些密钥的组件会重启，每次一个控制平面节点。重启 kubelet 不会停止节点上的 Pod，但可能使其短暂显示为未就绪。",
   withDowntime:
-    "以下工作负载在新 Pod 就绪之前可能不可用。如需避免，请先增加副本、恢复已暂停的滚动更新或修改更新策略：",
+    "以下工作负载在新 Pod 就绪之前可能不可用。对于没有数据卷的工作负载，如需避免，请先增加副本、恢复已暂停的滚动更新或修改更新策略：",
   restarted: "将重启的工作负载：",
   notSelected: "需要重启但未被选中的工作负载（请使用 --restart-workloads 或 --restart NAME）：",
   notNamed: "需要重启但 --restart-workloads 会跳过的工作负载（请添加以下选项）：",

@@ -51,7 +51,7 @@ export const stages = {
       `restart the API servers in namespace ${namespace} whose in-memory certificate is due for renewal`,
     namedWorkloads: (workloads: string) => `restart ${workloads}`,
     exceptions:
-      "leave bare pods, Jobs, storage plugins, OnDelete workloads and pods with data in an emptyDir running, unless --restart names them",
+      "leave bare pods, Jobs, storage plugins, OnDelete workloads and pods whose data a rollout could damage running, unless --restart names them",
     nothing: "No certificate copy is outdated at present.",
     again: "The Kubernetes API is searched again before any object is updated.",
   },

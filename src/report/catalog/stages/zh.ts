@@ -32,7 +32,7 @@ export const stages: typeof english = {
     loopback: (namespace) => `重启命名空间 ${namespace} 中内存证书即将或已经过期的 API 服务器`,
     namedWorkloads: (workloads) => `重启 ${workloads}`,
     exceptions:
-      "不重启裸 Pod、Job、存储插件、OnDelete 工作负载和在 emptyDir 中存有数据的 Pod，除非用 --restart 指定",
+      "不重启裸 Pod、Job、存储插件、OnDelete 工作负载和数据可能因滚动更新而受损的 Pod，除非用 --restart 指定",
     nothing: "目前没有过时的证书副本。",
     again: "更新任何对象之前，会重新搜索 Kubernetes API。",
   },

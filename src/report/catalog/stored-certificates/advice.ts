@@ -1,4 +1,5 @@
 // Advice for findings about access to the API, and certificates in Secrets and ConfigMaps.
+import { restartWithKubectl } from "../remedies/advice.ts";
 import type {
   AccessFailure,
   AccessRole,
@@ -6,7 +7,7 @@ import type {
 } from "../../../core/model/checks/stored-finding.ts";
 import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
 import { assertNever } from "../../../core/model/errors.ts";
-import { kubectlCommand, restartWorkloadCommands } from "../../commands/kubectl-in-cluster.ts";
+import { kubectlCommand } from "../../commands/kubectl-in-cluster.ts";
 import { remoteTool, type Tool } from "../../tool-command.ts";
 import { type Action, note, onControlPlane, run, when } from "../action.ts";
 import { ownerActions } from "../owners/advice.ts";
@@ -53,7 +54,7 @@ function adviseStored(params: StoredCertificate, tool: Tool): readonly Action[] 
     note("replace-stored"),
     ...own,
     ...when(params.copies > 0, note("replace-stored-copies")),
-    ...restartWorkloadCommands(workloads, tool).map((command) => run("restart-to-load", command)),
+    ...restartWithKubectl("restart-to-load", workloads, tool),
   ];
 }
 

@@ -36,7 +36,7 @@ export function describeManualStages(
     plan.notices.some(({ code }) => code === "authority-in-api");
   if (!isRelevant || planCapabilities(plan).storesObjects) return null;
   const options = { lang, targetArgs, at: Date.parse(plan.createdAt) };
-  const { clusterInfo, restarts, listWorkloads } = manualStageCommands(plan);
+  const { clusterInfo, restarts, stoppedFirst, listWorkloads } = manualStageCommands(plan);
   const isSearched = preview.length > 0 && preview.every(({ isReached }) => isReached);
   const selected = preview.flatMap(({ copies }) => copies).filter(({ verdict }) => verdict === "update");
   const objects = new Set(
@@ -50,7 +50,9 @@ export function describeManualStages(
   const byHand = [
     ...step(messages.clusterInfo, clusterInfo === null ? [] : [clusterInfo]),
     ...(objects.size === 0 ? [] : [{ text: messages.objects([...objects].map(safeText)), commands: [] }]),
+    ...(listWorkloads !== null || (!isSearched && restarts.length > 0) ? [{ text: messages.checkVolumes, commands: [] }] : []),
     ...step(messages.restart, restarts),
+    ...stoppedFirst.map((name) => ({ text: messages.stopFirst(safeText(name)), commands: [] })),
     ...step(messages.findWorkloads, listWorkloads === null ? [] : [listWorkloads]),
   ];
   return {

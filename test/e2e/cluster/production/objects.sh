@@ -48,6 +48,17 @@ volume_definition() {
       storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}"
 }
 
+# The volume is on one node, so that the scheduler would put a second pod next to the first.
+ledger_objects() {
+  local access="accessModes: [ReadWriteOnce], storageClassName: ''" node=m1
+  [[ $NODES != *w1* ]] || node=w1
+  object v1 PersistentVolume ledger "spec: {$access, capacity: {storage: 1Gi}, hostPath: {path: /var/lib/ledger, type: DirectoryOrCreate},
+    nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [$node]}]}]}}}"
+  object v1 PersistentVolumeClaim prod/ledger "spec: {$access, volumeName: ledger, resources: {requests: {storage: 1Gi}}}"
+  workload Deployment prod/ledger "volumes: [$EVENTS_VOLUME, {name: data, persistentVolumeClaim: {claimName: ledger}}],
+    containers: [{$(member_container ledger '{name: data, mountPath: /data}' -api -startup 5s -drain 5s)}]"
+}
+
 production_workloads() {
   local number spread=", affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution:
     [{labelSelector: {matchLabels: {app: web}}, topologyKey: kubernetes.io/hostname}]}}"
@@ -67,6 +78,7 @@ production_workloads() {
   budget volume
 
   workload Deployment prod/queue "$(member_pod queue '' -api -drain 30s), terminationGracePeriodSeconds: 600"
+  ledger_objects
   workload Deployment prod/meshed "volumes: [$EVENTS_VOLUME, {name: scratch, emptyDir: {medium: Memory}}],
     initContainers: [{$(member_container meshed '{name: scratch, mountPath: /tmp}' -api), restartPolicy: Always}],
     containers: [{name: main, image: '$REGISTRY/tool:1'}]"

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Checks of the production workloads, for `prove`. They judge the time since the last `mark`.
 
-API_CLIENTS="prod/db prod/volume prod/queue prod/meshed prod/policy kube-system/csi-fuse"
+API_CLIENTS="prod/db prod/volume prod/queue prod/ledger prod/meshed prod/policy kube-system/csi-fuse"
 
 # After a boot, the traffic starts before kube-proxy has written its rules. The kernel tracks those connections as untranslated for
 # 120 s, so a later request that reuses one of their source ports bypasses the Service and goes to the default gateway.
@@ -23,13 +23,15 @@ prove_production() {
   check "the web pods were not restarted" is_undisturbed web
   check "the storage plugin was not restarted" is_undisturbed csi-fuse
   if [ -f "$WORK/base/rebooted" ]; then
-    check "the other workloads have started only once since the power cut" each "db volume queue meshed policy etcd-reader" is_undisturbed
+    check "the other workloads have started only once since the power cut" each "db volume queue ledger meshed policy etcd-reader" is_undisturbed
   else
     check "no request to the web Service failed" traffic_never_failed web-traffic
     check "no DNS query failed" traffic_never_failed dns-traffic
     for app in db volume; do check "two of three $app pods were always ready" stayed_at_least "$app" 2; done
     check "one webhook pod was always ready" stayed_at_least policy 1
   fi
+  check "the ledger's volume never had two writers" ledger_had_one_writer
+  check "the ledger has its own update strategy" ledger_has_own_strategy
   check "the queue had time to drain" retry 35 queue_has_drained
   check "every API server reaches the webhook" each "$CONTROL" webhook_admits_pod
   for app in $API_CLIENTS; do check "$app reaches the API" pods_reach_server "$app"; done
@@ -45,7 +47,7 @@ production_is_healthy() {
 production_pods_are_ready() {
   local pods
   pods=$(kube -n prod get pods --no-headers) || return 1
-  [ "$(wc -l <<<"$pods")" = 13 ] || fail "prod has $(wc -l <<<"$pods") pods instead of 13" || return 1
+  [ "$(wc -l <<<"$pods")" = 14 ] || fail "prod has $(wc -l <<<"$pods") pods instead of 14" || return 1
   ! grep -vE ' ([12])/\1 +Running ' <<<"$pods" && system_pods_are_ready 0
 }
 
@@ -105,4 +107,19 @@ stayed_at_least() {
 
 queue_has_drained() {
   ! events_since_mark queue | awk '$4 == "stopping" {open[$3]} $4 == "stopped" {delete open[$3]} END {for (id in open) print id " was killed while it drained"}' | grep .
+}
+
+# A process counts from "started" to "stopped". Before the mark, the rig itself kills pods, so only the last one to start counts.
+ledger_had_one_writer() {
+  all_events ledger | awk -v since="$(cat "$WORK/base/since")" -F '[ @]' '
+    $5 == "started" && $1 <= since { split("", up) }
+    $5 == "started" { for (pod in up) if (pod != $3) { print $3 " started while " pod " was running"; failed = 1 }; up[$3] }
+    $5 == "stopped" { delete up[$3] }
+    END { if (!NR) print "the ledger has recorded no event"; exit failed || !NR }'
+}
+
+ledger_has_own_strategy() {
+  local strategy
+  strategy=$(kube -n prod get deployment ledger -o jsonpath='{.spec.strategy.type}{.metadata.annotations.perennial/rolling-update}') || return 1
+  [ "$strategy" = RollingUpdate ] || fail "it has $strategy"
 }

@@ -1,0 +1,65 @@
+// Restarts a Deployment with the strategy `Recreate`, and then gives it its own strategy back (ADR 0040).
+import { replacementSeconds } from "../../../core/checks/restart/restart-progress.ts";
+import type { Controller } from "../../../core/model/cluster/controller.ts";
+import type { Pod } from "../../../core/model/cluster/pod.ts";
+import { makeReason, ReasonError } from "../../../core/model/reason.ts";
+import { tryParseJsonBytes } from "../../../core/model/untrusted-json.ts";
+import { controllerPath, readController } from "../resources/workloads.ts";
+import { listOwnPods } from "./read-state.ts";
+import { isAllowedToStop } from "./replace-pods.ts";
+import { defaultTimeoutMs, restartAnnotations, type RestartOptions, watchUntil, type WorkloadRestart } from "./workload-restart.ts";
+
+/** The annotation that holds the Deployment's own `rollingUpdate`, as JSON, while its strategy is `Recreate`. */
+const savedRollingUpdate = "perennial/rolling-update";
+
+/** One write changes the strategy and the template, so the controller completes the restart even if Perennial is killed. */
+export async function recreate(restart: WorkloadRestart): Promise<void> {
+  const { client, state, request, signal } = restart;
+  for (const pod of state.stale)
+    if (!(await watchUntil(restart, () => isAllowedToStop(restart, pod))))
+      throw new ReasonError(makeReason("eviction-blocked", { pod: pod.name }));
+  const deployment = await readController(client, state.workload);
+  if (deployment === null) throw new ReasonError(makeReason("workload-gone"));
+  const { isRecreated, maxSurge, maxUnavailable } = deployment;
+  const marks = isRecreated ? {} : { [savedRollingUpdate]: JSON.stringify({ maxSurge, maxUnavailable }) };
+  signal?.throwIfAborted();
+  await client.patch(controllerPath(state.workload), {
+    metadata: { annotations: marks },
+    spec: {
+      strategy: { type: "Recreate", rollingUpdate: null },
+      template: { metadata: { annotations: restartAnnotations(request) } },
+    },
+  });
+  await endRecreation(restart, { ...deployment, marks });
+}
+
+/**
+ * Restores the strategy of a Deployment that `recreate` has changed, and returns whether it had to. It first waits until the old
+ * pod has ended, because a rolling update would create the new one at once.
+ * @throws ReasonError if the old pod does not end. The strategy then stays `Recreate`.
+ */
+export async function endRecreation(options: RestartOptions, controller: Controller): Promise<boolean> {
+  const { client, pollMs = 500, timeoutMs = defaultTimeoutMs } = options;
+  const { workload, marks } = controller;
+  const saved = marks[savedRollingUpdate];
+  if (saved === undefined) return false;
+  const state = { workload, controller };
+  const allowedMs = Math.max(timeoutMs, (replacementSeconds({ controller, pods: [], hasBudget: false }) + 60) * 1000);
+  const isRestored = await watchUntil({ ...options, state, pollMs, timeoutMs: allowedMs }, async () => {
+    const current = await readController(client, workload);
+    if (current === null) return true;
+    const { isRecreated, status, template } = current;
+    const mayWrite = ({ phase, deletedAt, restartedAt }: Pod): boolean =>
+      phase !== "Succeeded" && phase !== "Failed" && (deletedAt !== null || restartedAt !== template.restartedAt);
+    if (isRecreated && (!status.isObserved || (await listOwnPods(client, state)).some(mayWrite))) return false;
+    const strategy = { type: "RollingUpdate", rollingUpdate: tryParseJsonBytes(Buffer.from(saved)) };
+    await client.patch(controllerPath(workload), {
+      metadata: { annotations: { [savedRollingUpdate]: null } },
+      // A strategy that the user has set in the meantime is kept.
+      ...(isRecreated && { spec: { strategy } }),
+    });
+    return true;
+  });
+  if (!isRestored) throw new ReasonError(makeReason("strategy-not-restored"));
+  return true;
+}
