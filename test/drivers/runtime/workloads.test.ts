@@ -381,3 +381,14 @@ describe("under a disruption budget", () => {
     expect(events).toEqual([inPlace("web-1")]);
   });
 });
+
+it("announces that a Deployment with a claim stops first", async () => {
+  const { processes } = setUp({ kind: "deployments", podSpec: etcdPod({ persistentVolumeClaim: {} }) });
+  expect(await processes.startability("web")).toEqual({ state: "can", method: "recreate", stopsFirst: true });
+});
+
+it("keeps the ephemeral volume of a component other than etcd", async () => {
+  const { processes, events } = setUp({ podSpec: { ...webPod, volumes: [{ name: "data", ephemeral: {} }] } });
+  await processes.revive("web", minute);
+  expect(events).toEqual([expect.stringMatching(/^set image of web-0/)]);
+});
