@@ -1,4 +1,9 @@
 // Restarts of a Deployment with a claim, against a real kube-apiserver and controller manager. The test plays the kubelet.
+import { closeOpenRun } from "../../src/app/operations/run/runs.ts";
+import { mainState } from "../../src/app/target/target.ts";
+import { parseLiveChoice } from "../../src/cli/options/options.ts";
+import { unfinishedRun } from "../../src/engine/journal/runs.ts";
+import { nodeSession } from "../support/sessions.ts";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -75,6 +80,18 @@ async function expectReplacedAlone(app: string, old: string | undefined): Promis
   expect(kubelet.mostPods.get(app)).toBe(1);
 }
 
+async function succeed(...words: readonly string[]): Promise<void> {
+const { code, out, err } = await spawnCli([...words, ...onNode]);
+expect(code, out + err).toBe(0);
+}
+
+/** `runs close` has no `--probe`, without which the command contacts nothing below `--root`. */
+async function close(): Promise<void> {
+const root = join(dir, "m1");
+const target = nodeSession(root, { live: parseLiveChoice({ root, probe: true }) });
+await closeOpenRun(target, (await unfinishedRun(mainState(target)))?.run ?? "", {});
+}
+
 describe.sequential("a Deployment with a claim", { ...needs("lab", "kubernetes"), timeout: 600_000 }, () => {
   beforeAll(async () => {
     const { code, err } = await lab("up", "--pace", "0.1", "--key-algorithm", "ECDSA-P256");
@@ -118,9 +135,9 @@ await kube.create("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", {
   });
 
   it.each([
-    ["resume", ["resume"]],
-    ["rollback", ["rollback", "last", "--yes"]],
-    ["close", ["runs", "close", "--yes"]],
+    ["resume", () => succeed("resume")],
+    ["rollback", () => succeed("rollback", "last", "--yes")],
+    ["close", close],
   ])("keeps one pod and its strategy after SIGKILL and %s", async (app, command) => {
     const old = await deploy(app);
     const child = startCli([...restart(app), "--yes"]);
@@ -128,9 +145,8 @@ await kube.create("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", {
     await awaitTerminating(app).finally(() => child.kill("SIGKILL"));
     await killed;
 
-    const [{ code, out, err }] = await Promise.all([spawnCli([...command, ...onNode]), endOldPodLater()]);
+    await Promise.all([command(), endOldPodLater()]);
 
-    expect(code, out + err).toBe(0);
     await expectReplacedAlone(app, old);
   });
 });

@@ -1,12 +1,11 @@
 // Gives Deployments their own update strategy back after the restarts of a stage were interrupted.
 import type { Workload } from "../../core/model/cluster/workload.ts";
-import { isAppError } from "../../core/model/errors.ts";
 import type { ApiStage } from "../../core/model/plan/stage.ts";
 import { makeReason, type Reason } from "../../core/model/reason.ts";
 import type { StageView } from "../journal/derive-run.ts";
 import { stepsOf } from "../run/phases.ts";
 import { currentRunView, type RunContext } from "../run/run-context.ts";
-import { awaitApi, isApiError } from "./gate.ts";
+import { pollApi } from "./poll-api.ts";
 
 /** An API that does not respond is reported. It must not keep a run from being rolled back or closed. */
 export async function reinstateWorkloads(context: RunContext): Promise<void> {
@@ -30,16 +29,9 @@ export function listInterruptedRestarts({ plan, view }: StageView): readonly Wor
 }
 
 async function reinstate(context: RunContext, stage: ApiStage, workload: Workload): Promise<Reason | null> {
-  const unknown = workload.stopsFirst === "recreate" ? makeReason("strategy-not-restored") : null;
-  const api = await awaitApi(context, stage, 0);
-  if (isAppError(api)) return unknown;
-  try {
-    await context.lock.fence(undefined, { allowUnreachable: true });
-    return await api.reinstate({ workload, callers: [] });
-  } catch (error) {
-    if (isApiError(error)) return unknown;
-    throw error;
-  } finally {
-    api.close();
-  }
+  await context.lock.fence(undefined, { allowUnreachable: true });
+  const once = { ...stage, gate: { ...stage.gate, timeoutSeconds: 0 } };
+  const outcome = await pollApi(context, (api) => api.reinstate({ workload, callers: [] }), once);
+  if ("value" in outcome) return outcome.value;
+  return workload.stopsFirst === "recreate" ? makeReason("strategy-not-restored") : null;
 }
