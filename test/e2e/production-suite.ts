@@ -63,7 +63,10 @@ export function testProductionCluster({ layout, leaves, cas }: ProductionLayout)
     for (const file of cas) expectReplaced(cluster, before, file, "/etc");
     // Only the storage plugin and the ledger are left for the operator to restart.
     const [, named = ""] = /: (perennial renew --restart .*)$/m.exec(steps.at(-1)?.output ?? "") ?? [];
-    expect(named.match(/(?<=--restart )\S+/g), transcript(steps)).toEqual(["daemonset/kube-system/csi-fuse", "deployment/prod/ledger"]);
+    expect(named.match(/(?<=--restart )\S+/g), transcript(steps)).toEqual([
+      "daemonset/kube-system/csi-fuse",
+      "deployment/prod/ledger",
+    ]);
     await cluster.prove();
   });
 

@@ -31,14 +31,30 @@ describe("a runbook", () => {
     ]);
   });
 
-it("has no rollout for a named workload with a data volume", async () => {
-const workload = { kind: "deployment", namespace: "a", name: "db", hasEmptyDir: false, stopsFirst: "recreate" } as const;
-const stale = { workload, hasOldLoopback: false, loads: [], holdsOldCa: true, failsAt: null, verdict: "restart" } as const;
-const plan = await planWith({ ...empty, workloads: [stale] }, { namedWorkloads: [tryParseObjectName("deployment/a/db")!] });
-const runbook = renderRunbook(plan, { lang: "en" });
-expect(runbook).toContain(manualStagesEn.stopFirst("deployment/a/db"));
-expect(runbook).not.toContain("rollout restart");
-});
+  it("has no rollout for a named workload with a data volume", async () => {
+    const workload = {
+      kind: "deployment",
+      namespace: "a",
+      name: "db",
+      hasEmptyDir: false,
+      stopsFirst: "recreate",
+    } as const;
+    const stale = {
+      workload,
+      hasOldLoopback: false,
+      loads: [],
+      holdsOldCa: true,
+      failsAt: null,
+      verdict: "restart",
+    } as const;
+    const plan = await planWith(
+      { ...empty, workloads: [stale] },
+      { namedWorkloads: [tryParseObjectName("deployment/a/db")!] },
+    );
+    const runbook = renderRunbook(plan, { lang: "en" });
+    expect(runbook).toContain(manualStagesEn.stopFirst("deployment/a/db"));
+    expect(runbook).not.toContain("rollout restart");
+  });
 
   it("for a CA renewal on files has the commands for cluster-info and the pods", async () => {
     const { out } = await runCli(["plan", "--runbook", "--ca", "ca", "--root", await controlPlane()]);

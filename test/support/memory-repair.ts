@@ -293,9 +293,9 @@ export class MemoryRepair extends MemoryObjects {
         return null;
       },
       reinstate: async () => {
-this.reinstatements++;
-return null;
-},
+        this.reinstatements++;
+        return null;
+      },
       call: async () =>
         !this.canCall
           ? { state: "not-sent" }

@@ -64,7 +64,9 @@ async function withUpdateStrategies(
     if (controller === undefined) {
       // An unreadable Deployment may have one replica and the default strategy.
       const maySurge = pod.workload.kind === "deployment" && pod.dataVolume !== null;
-      return maySurge ? { ...pod, workload: { ...pod.workload, stopsFirst: "recreate", hasDowntime: true } } : pod;
+      return maySurge
+        ? { ...pod, workload: { ...pod.workload, stopsFirst: "recreate", hasDowntime: true } }
+        : pod;
     }
     const { isOnDelete, stopsFirst } = controller.workload;
     return {
@@ -72,7 +74,7 @@ async function withUpdateStrategies(
       workload: {
         ...pod.workload,
         ...(isOnDelete && { isOnDelete }),
-...(stopsFirst && { stopsFirst }),
+        ...(stopsFirst && { stopsFirst }),
         ...(hasDowntime(controller) && { hasDowntime: true }),
       },
     };

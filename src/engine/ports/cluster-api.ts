@@ -108,7 +108,9 @@ interface WorkloadApi {
    * Undoes what an interrupted `restart` has left: gives retiring pods back to their ReplicaSet, removes its marks, and restores
    * the update strategy. Returns null, or why the strategy is not restored.
    */
-  reinstate(request: Pick<RestartRequest, "workload"> & Pick<BackendRestart, "callers">): Promise<Reason | null>;
+  reinstate(
+    request: Pick<RestartRequest, "workload"> & Pick<BackendRestart, "callers">,
+  ): Promise<Reason | null>;
 }
 
 /** The servers behind webhooks and aggregated APIs. */

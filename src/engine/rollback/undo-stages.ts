@@ -1,5 +1,4 @@
 // Rolls back the changes that a run made to Kubernetes API objects, last stage first.
-import { reinstateWorkloads } from "../stages/reinstate-workloads.ts";
 import type { AppError } from "../../core/model/errors.ts";
 import type { StagePlan } from "../../core/model/plan/plan.ts";
 import { type CopyStage, isCopyStage } from "../../core/model/plan/stage.ts";
@@ -8,6 +7,7 @@ import { updateCopies } from "../journal/update-copies.ts";
 import { groupSteps, stepsOf } from "../run/phases.ts";
 import { type RunContext, currentRunView } from "../run/run-context.ts";
 import { catchApiError, pollApi } from "../stages/poll-api.ts";
+import { reinstateWorkloads } from "../stages/reinstate-workloads.ts";
 import { enterStage, stageError } from "../stages/stage-context.ts";
 import { loadStepHandler } from "../steps/handlers.ts";
 import type { PreparedUndo, UndoCause } from "../steps/step-handler.ts";

@@ -1,11 +1,11 @@
 // Calls the hooks of the step kinds in a plan. The rest of the engine does not know which operation a plan belongs to.
-import { reinstateWorkloads } from "../stages/reinstate-workloads.ts";
 import { distinct } from "../../core/model/distinct.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { PlanDifference } from "../../core/model/faults.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
 import { allSteps } from "../../core/plan/common/steps.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
+import { reinstateWorkloads } from "../stages/reinstate-workloads.ts";
 import { loadStepHandler } from "../steps/handlers.ts";
 import type { StepHooks } from "../steps/step-handler.ts";
 import type { RunContext } from "./run-context.ts";

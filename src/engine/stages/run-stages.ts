@@ -1,6 +1,5 @@
 // Runs the stages that follow the changes on the nodes. Each stage waits for its API server, plans its steps from fresh facts and
 // executes them.
-import { reinstateWorkloads } from "./reinstate-workloads.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import {
@@ -17,6 +16,7 @@ import { runGroups, seal } from "../run/run-phases.ts";
 import { currentApi } from "../steps/api/current-api.ts";
 import { awaitPublishedCa, describeGate } from "./gate.ts";
 import { catchApiError, pollApi } from "./poll-api.ts";
+import { reinstateWorkloads } from "./reinstate-workloads.ts";
 import { readSources } from "./sources.ts";
 import { enterStage, stageError, type StagePlanner } from "./stage-context.ts";
 import { searchApi } from "./survey.ts";

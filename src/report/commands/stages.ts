@@ -76,8 +76,14 @@ export function manualStageCommands(plan: Plan): ManualCommands {
   const selected = (survey?.workloads ?? [])
     .filter(({ verdict }) => verdict === "restart")
     .map(({ workload }) => workloadObject(workload));
-  const stoppedFirst = (survey?.workloads ?? []).flatMap(({ workload, verdict }) => workload.stopsFirst && (verdict === "restart" || isNamedWorkload(workload, request.namedWorkloads ?? [])) ? workload : []);
-  const rolledOut = [...selected, ...(request.namedWorkloads ?? [])].filter((name) => !stoppedFirst.some((one) => isNamedWorkload(one, [name])));
+  const stoppedFirst = (survey?.workloads ?? []).flatMap(({ workload, verdict }) =>
+    workload.stopsFirst && (verdict === "restart" || isNamedWorkload(workload, request.namedWorkloads ?? []))
+      ? workload
+      : [],
+  );
+  const rolledOut = [...selected, ...(request.namedWorkloads ?? [])].filter(
+    (name) => !stoppedFirst.some((one) => isNamedWorkload(one, [name])),
+  );
   const isCaUnsearched = authority !== undefined && !isSearched;
   const scope =
     request.restartsWorkloads === true
@@ -86,7 +92,7 @@ export function manualStageCommands(plan: Plan): ManualCommands {
   return {
     clusterInfo: hasClusterInfo === true || isCaUnsearched ? updateClusterInfo(files) : null,
     restarts: restartCommands(files.path, rolledOut),
-stoppedFirst: stoppedFirst.map(formatWorkload),
+    stoppedFirst: stoppedFirst.map(formatWorkload),
     listWorkloads: isCaUnsearched ? `kubectl --kubeconfig ${shellQuote(files.path)} get ${scope}` : null,
   };
 }

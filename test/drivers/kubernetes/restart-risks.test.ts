@@ -1,9 +1,9 @@
-import { parseController } from "../../../src/drivers/kubernetes/resources/workloads.ts";
-import { restartWithKubectl } from "../../../src/report/catalog/remedies/advice.ts";
-import { toolCommand } from "../../../src/report/tool-command.ts";
 import { expect, it } from "vitest";
 import { findNamingReason, groupByWorkload } from "../../../src/core/model/cluster/workload.ts";
 import { parsePod } from "../../../src/drivers/kubernetes/resources/pods.ts";
+import { parseController } from "../../../src/drivers/kubernetes/resources/workloads.ts";
+import { restartWithKubectl } from "../../../src/report/catalog/remedies/advice.ts";
+import { toolCommand } from "../../../src/report/tool-command.ts";
 
 const ownedPod = (spec: object) =>
   parsePod({ metadata: { ownerReferences: [{ kind: "Database", name: "a", controller: true }] }, spec });
@@ -26,8 +26,8 @@ it.each([
   ["Istio's proxy configuration", mounting(emptyDir, "/etc/istio/proxy", { name: "istio-envoy" }), null],
   ["generated configuration", mounting(emptyDir, "/config", { readOnly: true }), null],
   ["Kafka below /tmp", mounting(emptyDir, "/tmp/kafka-logs"), "empty-dir"],
-["a generic ephemeral volume", mounting({ ephemeral: {} }, "/data"), "ephemeral-volume"],
-["ephemeral scratch space", mounting({ ephemeral: {} }, "/tmp"), null],
+  ["a generic ephemeral volume", mounting({ ephemeral: {} }, "/data"), "ephemeral-volume"],
+  ["ephemeral scratch space", mounting({ ephemeral: {} }, "/tmp"), null],
   ["a CI runner", mounting(emptyDir, "/runner"), "empty-dir"],
   ["Redis on tmpfs", mounting({ emptyDir: { medium: "Memory" } }, "/data"), "empty-dir"],
   [
@@ -45,7 +45,9 @@ const onHost = (...paths: readonly string[]) => ({
   volumes: paths.map((path) => ({ name: path, hostPath: { path } })),
   containers: [{ volumeMounts: paths.map((name) => ({ name })) }],
 });
-const deployed = (spec: object, name = "a") => parseController("deployment", { metadata: { namespace: "shop", name }, spec: { template: { spec } } }).workload;
+const deployed = (spec: object, name = "a") =>
+  parseController("deployment", { metadata: { namespace: "shop", name }, spec: { template: { spec } } })
+    .workload;
 
 it.each([
   ["a claim", mounting(claim, "/data"), "data-volume"],
@@ -63,7 +65,11 @@ it.each([
 });
 
 it("advises no rollout that could damage a volume", () => {
-  const workloads = [deployed(mounting(claim, "/data"), "db"), deployed(mounting({ ephemeral: {} }, "/data"), "ci"), deployed({}, "web")];
+  const workloads = [
+    deployed(mounting(claim, "/data"), "db"),
+    deployed(mounting({ ephemeral: {} }, "/data"), "ci"),
+    deployed({}, "web"),
+  ];
   expect(restartWithKubectl("restart-to-load", workloads, toolCommand([]))).toMatchObject([
     { code: "restart-stopping-first", params: { workload: "deployment/shop/db" } },
     { code: "restart-after-saving", params: { workload: "deployment/shop/ci" } },

@@ -178,7 +178,11 @@ describe("a webhook for its own pods, with the strategy Recreate", () => {
 });
 
 describe("a Deployment with a claim", () => {
-  const setup = { kind: "deployment", ready: [true], podSpec: { volumes: [{ name: "data", persistentVolumeClaim: {} }] } } as const;
+  const setup = {
+    kind: "deployment",
+    ready: [true],
+    podSpec: { volumes: [{ name: "data", persistentVolumeClaim: {} }] },
+  } as const;
 
   it("is not stopped against its budget", async () => {
     const { restart, seen } = restartCluster({ ...setup, minAvailable: 1 });
@@ -189,6 +193,8 @@ describe("a Deployment with a claim", () => {
     const { restart, objects } = restartCluster(setup);
     const kept = { code: "strategy-not-restored" };
     expect([await restart(), await restart()]).toMatchObject([kept, kept]);
-    expect(objects.get("/apis/apps/v1/namespaces/shop/deployments/web")).toMatchObject({ spec: { strategy: { type: "Recreate" } } });
+    expect(objects.get("/apis/apps/v1/namespaces/shop/deployments/web")).toMatchObject({
+      spec: { strategy: { type: "Recreate" } },
+    });
   });
 });

@@ -1,5 +1,4 @@
 // Implements the commands for existing runs: resume, rollback, close, list, show, report and prune.
-import { listInterruptedRestarts } from "../../../engine/stages/reinstate-workloads.ts";
 import { join } from "node:path";
 import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
@@ -26,6 +25,7 @@ import { closeRun } from "../../../engine/run/close-run.ts";
 import { resumeRun } from "../../../engine/run/resume-run.ts";
 import type { RunOptions } from "../../../engine/run/run-context.ts";
 import type { RunResult } from "../../../engine/run/run-result.ts";
+import { listInterruptedRestarts } from "../../../engine/stages/reinstate-workloads.ts";
 import { inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
 import { readSnapshot } from "../../snapshot/read-snapshot.ts";
 import type { OperationRun } from "../../snapshot/stored-runs.ts";
@@ -205,7 +205,8 @@ export async function closeOpenRun(target: Target, run: RunId, options: RunOptio
   const { plan, view } = await showRunOf(target, run);
   const needsRelease = view.allStaged && (plan.repair?.backends.length ?? 0) > 0;
   const mayHaveChangedStrategy =
-    (target.kind === "hosted" && view.allStaged) || [...view.stages.values()].flatMap(listInterruptedRestarts).length > 0;
+    (target.kind === "hosted" && view.allStaged) ||
+    [...view.stages.values()].flatMap(listInterruptedRestarts).length > 0;
   const names = [...new Set(listAffectedNodes(plan))].toSorted();
   if (needsRelease || mayHaveChangedStrategy) {
     try {

@@ -153,7 +153,9 @@ function findDue(
       use,
       users: users.slice(0, maxNames),
       userCount: users.length,
-      workloads: (original.users ?? []).slice(0, maxNames).flatMap((user) => endangered?.get(user) ?? parseWorkload(user)),
+      workloads: (original.users ?? [])
+        .slice(0, maxNames)
+        .flatMap((user) => endangered?.get(user) ?? parseWorkload(user)),
       copies: group.length - 1,
       owner,
       isOverdue: renewal !== "manual",

@@ -57,9 +57,7 @@ export function isSelected(workload: Workload, kind: Credential["kind"], policy:
 /** A pod that is restarted in place keeps its token. The replacement of a pod that cannot start would not become Ready either. */
 function isRestartUseless({ kind, pod, refreshedAt }: Held): boolean {
   if (kind !== "projected-token") return false;
-  return (
-    keepsPods(pod.workload) || (pod.startedAt === null && refreshedAt !== undefined)
-  );
+  return keepsPods(pod.workload) || (pod.startedAt === null && refreshedAt !== undefined);
 }
 
 /** Returns the selected workloads whose pods hold an outdated credential, with those pods. */

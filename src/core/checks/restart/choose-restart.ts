@@ -1,9 +1,9 @@
 // Chooses how the pods of a workload are restarted. Every operation uses this policy.
-import { chooseStopFirst } from "./stop-first.ts";
 import type { Controller } from "../../model/cluster/controller.ts";
 import type { EtcdContainer, Pod } from "../../model/cluster/pod.ts";
 import { holdsData, keepsPods, type StopFirstMethod, type Workload } from "../../model/cluster/workload.ts";
 import { allowsHandover, countStopped } from "./restart-gap.ts";
+import { chooseStopFirst } from "./stop-first.ts";
 
 /** A workload just before its restart. The method is never taken from a plan, so that resume and rollback are safe too. */
 export interface WorkloadState {
@@ -51,7 +51,12 @@ export type RestartMethod = "rollout" | "recreate" | "eviction" | "deletion" | "
  * - `writer-offline`: a pod with a data volume is on an offline node, so nothing can confirm that it has ended.
  * - `last-webhook-pod`: without the only Ready pod, its own replacement would be rejected.
  */
-export type RestartRefusal = "data-in-container" | "data-in-pod" | "data-in-ephemeral-volume" | "writer-offline" | "last-webhook-pod";
+export type RestartRefusal =
+  | "data-in-container"
+  | "data-in-pod"
+  | "data-in-ephemeral-volume"
+  | "writer-offline"
+  | "last-webhook-pod";
 
 export type RestartChoice = { readonly method: RestartMethod } | { readonly refusal: RestartRefusal };
 
@@ -80,7 +85,9 @@ export function chooseRestart(state: WorkloadState, requirements: RestartRequire
 function findStopFirst({ controller, stale }: WorkloadState): StopFirstMethod | null {
   if (controller === null) return stale.some(({ workload }) => workload.stopsFirst) ? "in-place" : null;
   // Replicas do not share a claim if only one of them could ever start, as with ReadWriteOnce on several nodes.
-  const writers = stale.filter((pod) => pod.dataVolume !== null && pod.containers.some(({ imageId }) => imageId !== ""));
+  const writers = stale.filter(
+    (pod) => pod.dataVolume !== null && pod.containers.some(({ imageId }) => imageId !== ""),
+  );
   const hasSoleWriter = controller.workload.kind === "deployment" && stale.length > 1 && writers.length === 1;
   // The ReplicaSet of an older template replaces its own pods.
   const [method] = [controller.template, ...stale].flatMap((one) => chooseStopFirst(controller, one) ?? []);

@@ -99,7 +99,7 @@ function allowsRollout(startability: Startability | undefined): boolean {
   return startability?.state === "can"
     ? startability.method === undefined
     : startability?.state === "cannot" &&
-!startability.stopsFirst &&
+        !startability.stopsFirst &&
         startability.why !== "pods-forbidden" &&
         startability.why !== "budget";
 }

@@ -156,16 +156,25 @@ export type NotStartable =
  */
 export type Startability =
   /** `method` is set for a workload that a rollout must not or cannot restart. */
-  | { readonly state: "can"; readonly method?: "delete-pods" | "in-place" | "recreate"; readonly hasBudget?: true;
-/** Set if it is down during the restart, to protect its data volume. */
-readonly stopsFirst?: true }
+  | {
+      readonly state: "can";
+      readonly method?: "delete-pods" | "in-place" | "recreate";
+      readonly hasBudget?: true;
+      /** Set if it is down during the restart, to protect its data volume. */
+      readonly stopsFirst?: true;
+    }
   /** An etcd pod that does not keep its data on a volume, so that any restart would delete the data. */
   | { readonly state: "reload-only" }
   /** A container that might not start again, or whose peers may depend on it. Only the operator restarts it. */
   | { readonly state: "manual" }
   /** It is not running, but an earlier run recorded its command line. */
   | { readonly state: "recorded"; readonly command: string; readonly recordedAt: number }
-  | { readonly state: "cannot"; readonly why: NotStartable; readonly budget?: BudgetName; readonly stopsFirst?: true };
+  | {
+      readonly state: "cannot";
+      readonly why: NotStartable;
+      readonly budget?: BudgetName;
+      readonly stopsFirst?: true;
+    };
 
 /** A PodDisruptionBudget that never allows a restart. */
 export interface BudgetName {

@@ -43,7 +43,14 @@ export interface Workload extends WorkloadName {
   readonly runsOnce?: true | undefined;
 }
 
-export type NamingReason = "bare-pod" | "job" | "storage-plugin" | "on-delete" | "empty-dir" | "ephemeral-volume" | "data-volume";
+export type NamingReason =
+  | "bare-pod"
+  | "job"
+  | "storage-plugin"
+  | "on-delete"
+  | "empty-dir"
+  | "ephemeral-volume"
+  | "data-volume";
 
 /** Returns why a workload is restarted only if `--restart` names it, or null if its restart is safe. */
 export function findNamingReason(workload: Workload): NamingReason | null {

@@ -79,9 +79,11 @@ function decide(outcome: PlannedNodeState, component: ProcessSlot, isGated: bool
   const mayRecover = staleReasons.length === 0 && mayRecoverByReload(outcome, component, running);
   const reasons = [...(hasOnlyTimedOut || mayRecover ? [] : healthRestartReasons(running)), ...staleReasons];
   const restart = running.startability?.state === "can" ? running.startability : null;
-  const notes = [...(restart?.method === "in-place" ? [{ code: "in-place" } as const] : []), ...(restart?.stopsFirst ? [{ code: "stops-first" } as const] : [])];
-  if (reasons.length > 0)
-    return { consumer, action: "bounce", reasons: [...reasons, ...notes] };
+  const notes = [
+    ...(restart?.method === "in-place" ? [{ code: "in-place" } as const] : []),
+    ...(restart?.stopsFirst ? [{ code: "stops-first" } as const] : []),
+  ];
+  if (reasons.length > 0) return { consumer, action: "bounce", reasons: [...reasons, ...notes] };
   if (outcome.forced?.has("kube-apiserver") && findConsumerKind(consumer)?.usesLeaderElection)
     return { consumer, action: "await", reasons: [{ code: "may-lose-lease" }] };
   const reload = findReloadSupport(component);

@@ -1,6 +1,6 @@
 // The structure of a plan that has a repair. This file is bundled separately, so that other plans do not load the schema library.
-import { stopFirstMethods } from "../../model/cluster/workload.ts";
 import * as v from "valibot";
+import { stopFirstMethods } from "../../model/cluster/workload.ts";
 
 /** Returns the path of the first field that is missing, unknown or invalid; null if there is none. */
 export function findInvalidField(plan: unknown): string | null {
@@ -81,8 +81,8 @@ function buildSchema(): v.GenericSchema {
           name,
           hasEmptyDir: v.boolean(),
           isScratchOnly: v.optional(v.literal(true)),
-hasEphemeralData: v.optional(v.literal(true)),
-stopsFirst: v.optional(v.picklist(stopFirstMethods)),
+          hasEphemeralData: v.optional(v.literal(true)),
+          stopsFirst: v.optional(v.picklist(stopFirstMethods)),
           isOnDelete: v.optional(v.literal(true)),
           isStoragePlugin: v.optional(v.literal(true)),
           usesHostNetwork: v.optional(v.literal(true)),

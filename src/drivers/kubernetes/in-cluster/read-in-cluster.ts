@@ -21,7 +21,13 @@ import { callerResources, parseCallers, type ParsedCaller } from "./parse-caller
 import { readBackends } from "./read-backends.ts";
 import { noCsrs, readCsrs } from "./read-csrs.ts";
 import { readClusterCa, readRenewalTimes, readStored } from "./read-stored.ts";
-import { indexEndangered, indexUsers, type ParsedWorkload, readReferences, readWorkloads } from "./read-users.ts";
+import {
+  indexEndangered,
+  indexUsers,
+  type ParsedWorkload,
+  readReferences,
+  readWorkloads,
+} from "./read-users.ts";
 import { sendCalls } from "./send-calls.ts";
 
 export interface ReadOptions {

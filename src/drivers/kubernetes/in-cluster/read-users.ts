@@ -2,7 +2,12 @@
 import type { Backend } from "../../../core/checks/in-cluster/facts.ts";
 import { hasRestartGap } from "../../../core/checks/restart/restart-gap.ts";
 import type { PodTemplate } from "../../../core/model/cluster/pod.ts";
-import { type ControllerKind, controllerKinds, endangersVolume, type Workload } from "../../../core/model/cluster/workload.ts";
+import {
+  type ControllerKind,
+  controllerKinds,
+  endangersVolume,
+  type Workload,
+} from "../../../core/model/cluster/workload.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 import { getDeadlineMs } from "../../system/deadlines.ts";
 import { parseGateway, parseIstioGateway, type IstioGateway } from "../resources/gateways.ts";
@@ -112,7 +117,11 @@ export function indexUsers(references: readonly References[]): ReadonlyMap<strin
 
 /** Returns the workloads whose volumes a rollout could damage, by their name as a user. */
 export function indexEndangered(all: readonly ParsedWorkload[]): ReadonlyMap<string, Workload> {
-  return new Map(all.flatMap(({ user, template: { workload } }) => (endangersVolume(workload) ? [[user, workload] as const] : [])));
+  return new Map(
+    all.flatMap(({ user, template: { workload } }) =>
+      endangersVolume(workload) ? [[user, workload] as const] : [],
+    ),
+  );
 }
 
 export function parseWorkload(kind: ControllerKind, item: Json): ParsedWorkload {

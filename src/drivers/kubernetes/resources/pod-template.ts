@@ -1,5 +1,4 @@
 // Derives from a pod spec what the pod loads, and how long it may take to stop and to start.
-import { findDataVolume } from "./restart-risks.ts";
 import type { PodTemplate } from "../../../core/model/cluster/pod.ts";
 import { findEtcdContainers } from "./etcd-containers.ts";
 import {
@@ -11,6 +10,7 @@ import {
   type PodSpec,
   type podTemplate,
 } from "./pod-spec.ts";
+import { findDataVolume } from "./restart-risks.ts";
 import { type Parsed, parseTime } from "./schema.ts";
 
 export const restartedAtAnnotation = "kubectl.kubernetes.io/restartedAt";

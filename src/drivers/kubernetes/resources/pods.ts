@@ -1,6 +1,6 @@
 // Parses and reads pods.
-import { findOwnerRisk } from "../../../core/checks/restart/stop-first.ts";
 import type { IPod } from "kubernetes-models/v1/Pod";
+import { findOwnerRisk } from "../../../core/checks/restart/stop-first.ts";
 import type { Pod, PodContainer } from "../../../core/model/cluster/pod.ts";
 import type { Workload, WorkloadName } from "../../../core/model/cluster/workload.ts";
 import {
@@ -63,7 +63,12 @@ export function parsePodWithTokens(item: unknown, tokens: ReadonlySet<string>): 
   const controller = findController(fields);
   const scheduled = status.conditions.find(({ type }) => type === "PodScheduled");
   return {
-    workload: { namespace, ...findRestartRisks(spec, template), ...controller, ...findOwnerRisk(controller, template) },
+    workload: {
+      namespace,
+      ...findRestartRisks(spec, template),
+      ...controller,
+      ...findOwnerRisk(controller, template),
+    },
     namespace,
     name,
     uid,

@@ -38,7 +38,9 @@ export function findDataVolume(spec: PodSpec): PodTemplate["dataVolume"] {
 function isWritable(volume: Volume, spec: PodSpec): boolean {
   if (volume.persistentVolumeClaim?.readOnly) return false;
   const mounts = findMounts(volume, allContainers(spec));
-  return mounts.length === 0 ? volume.persistentVolumeClaim !== null : mounts.some(({ readOnly }) => !readOnly);
+  return mounts.length === 0
+    ? volume.persistentVolumeClaim !== null
+    : mounts.some(({ readOnly }) => !readOnly);
 }
 
 /** Host paths for logs, sockets, devices, programs and configuration. Manifests often mount them without `readOnly`. */

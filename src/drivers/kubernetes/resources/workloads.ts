@@ -1,8 +1,8 @@
 // Parses and reads Deployments, DaemonSets and StatefulSets.
-import { findControllerRisk } from "../../../core/checks/restart/stop-first.ts";
 import type { IDaemonSet } from "kubernetes-models/apps/v1/DaemonSet";
 import type { IDeployment } from "kubernetes-models/apps/v1/Deployment";
 import type { IStatefulSet } from "kubernetes-models/apps/v1/StatefulSet";
+import { findControllerRisk } from "../../../core/checks/restart/stop-first.ts";
 import type { Controller } from "../../../core/model/cluster/controller.ts";
 import type { ObjectPath } from "../../../core/model/cluster/hosted-path.ts";
 import type { Pod } from "../../../core/model/cluster/pod.ts";
@@ -87,10 +87,12 @@ export function parseController(kind: ControllerKind, item: unknown): Controller
     replicas: spec.replicas ?? status.desiredNumberScheduled ?? 1,
     isScaledDown: spec.replicas === 0,
     isPaused: spec.paused,
-isReconciled: metadata.ownerReferences.length > 0 || metadata.managedFields.some(({ manager }) => gitOpsManager.test(manager)),
+    isReconciled:
+      metadata.ownerReferences.length > 0 ||
+      metadata.managedFields.some(({ manager }) => gitOpsManager.test(manager)),
     isRecreated: type === "Recreate",
     allowsSurge: type !== "OnDelete" && maxSurge !== 0 && maxSurge !== "0%",
-maxSurge,
+    maxSurge,
     maxUnavailable: rollingUpdate.maxUnavailable ?? (kind === "deployment" ? "25%" : 1),
     partition: spec.updateStrategy.rollingUpdate.partition,
     minReadySeconds: spec.minReadySeconds,

@@ -24,9 +24,7 @@ export async function restartInPlace(restart: WorkloadRestart): Promise<void> {
   await timer.sleep(volumeRefreshMs, signal);
   signal?.throwIfAborted();
   await restartInTurn(restart, {
-    begin: async (stale) =>
-      readMark(stale, request.markedAt) !== null ||
-      isAllowedToStop(restart, stale),
+    begin: async (stale) => readMark(stale, request.markedAt) !== null || isAllowedToStop(restart, stale),
     finish: async (stale) => {
       const previous = readMark(stale, request.markedAt) ?? (await changeImages(restart, stale));
       await awaitContainers(restart, stale, previous);

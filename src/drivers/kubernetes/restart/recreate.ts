@@ -7,7 +7,13 @@ import { tryParseJsonBytes } from "../../../core/model/untrusted-json.ts";
 import { controllerPath, readController } from "../resources/workloads.ts";
 import { listOwnPods } from "./read-state.ts";
 import { isAllowedToStop } from "./replace-pods.ts";
-import { defaultTimeoutMs, restartAnnotations, type RestartOptions, watchUntil, type WorkloadRestart } from "./workload-restart.ts";
+import {
+  defaultTimeoutMs,
+  restartAnnotations,
+  type RestartOptions,
+  watchUntil,
+  type WorkloadRestart,
+} from "./workload-restart.ts";
 
 /** The annotation that holds the Deployment's own `rollingUpdate`, as JSON, while its strategy is `Recreate`. */
 const savedRollingUpdate = "perennial/rolling-update";
@@ -44,14 +50,20 @@ export async function endRecreation(options: RestartOptions, controller: Control
   const saved = marks[savedRollingUpdate];
   if (saved === undefined) return false;
   const state = { workload, controller };
-  const allowedMs = Math.max(timeoutMs, (replacementSeconds({ controller, pods: [], hasBudget: false }) + 60) * 1000);
+  const allowedMs = Math.max(
+    timeoutMs,
+    (replacementSeconds({ controller, pods: [], hasBudget: false }) + 60) * 1000,
+  );
   const isRestored = await watchUntil({ ...options, state, pollMs, timeoutMs: allowedMs }, async () => {
     const current = await readController(client, workload);
     if (current === null) return true;
     const { isRecreated, status, template } = current;
     const mayWrite = ({ phase, deletedAt, restartedAt }: Pod): boolean =>
-      phase !== "Succeeded" && phase !== "Failed" && (deletedAt !== null || restartedAt !== template.restartedAt);
-    if (isRecreated && (!status.isObserved || (await listOwnPods(client, state)).some(mayWrite))) return false;
+      phase !== "Succeeded" &&
+      phase !== "Failed" &&
+      (deletedAt !== null || restartedAt !== template.restartedAt);
+    if (isRecreated && (!status.isObserved || (await listOwnPods(client, state)).some(mayWrite)))
+      return false;
     const strategy = { type: "RollingUpdate", rollingUpdate: tryParseJsonBytes(Buffer.from(saved)) };
     await client.patch(controllerPath(workload), {
       metadata: { annotations: { [savedRollingUpdate]: null } },

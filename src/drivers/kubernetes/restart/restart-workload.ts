@@ -1,6 +1,5 @@
 // Restarts a workload with the method that `chooseRestart` returns. Every part first reads the cluster, so an interrupted restart
 // is completed by repeating its request.
-import { recreate } from "./recreate.ts";
 import {
   chooseRestart,
   isBudgeted,
@@ -24,6 +23,7 @@ import { readController } from "../resources/workloads.ts";
 import { handOver } from "./hand-over.ts";
 import { restartInPlace } from "./in-place.ts";
 import { mayChangePods, podAccess, readWorkloadState } from "./read-state.ts";
+import { recreate } from "./recreate.ts";
 import { awaitReplacements, deletePods, evictPods } from "./replace-pods.ts";
 import { listRetiring, reinstateRetiring } from "./retiring-pods.ts";
 import { awaitRollout, markTemplate, restoreStrategy, rollOut } from "./rollout.ts";
@@ -129,7 +129,13 @@ async function prepare(
   };
 }
 
-const methods = { rollout: rollOut, recreate, eviction: evictPods, deletion: deletePods, "in-place": restartInPlace };
+const methods = {
+  rollout: rollOut,
+  recreate,
+  eviction: evictPods,
+  deletion: deletePods,
+  "in-place": restartInPlace,
+};
 
 async function execute(restart: WorkloadRestart): Promise<Reason | null> {
   const { state, request, signal } = restart;
@@ -142,7 +148,9 @@ async function execute(restart: WorkloadRestart): Promise<Reason | null> {
   signal?.throwIfAborted();
   if (state.stale.length > 0 || request.pods === null) await methods[choice.method](restart);
   if (request.isControlPlane) return null;
-  return choice.method === "rollout" || choice.method === "recreate" ? awaitRollout(restart) : awaitReplacements(restart);
+  return choice.method === "rollout" || choice.method === "recreate"
+    ? awaitRollout(restart)
+    : awaitReplacements(restart);
 }
 
 /** Completes or tries a handover. If new pods cannot run next to the old ones, the backend is restarted like any workload. */
@@ -168,7 +176,8 @@ async function restartBackend(
   }
   // After many rejected pods, a controller waits for minutes before it tries again. A new template makes it try at once.
   if (lacksPods) {
-    const mayOverlap = controller.workload.kind === "deployment" && controller.workload.stopsFirst !== undefined;
+    const mayOverlap =
+      controller.workload.kind === "deployment" && controller.workload.stopsFirst !== undefined;
     await (mayOverlap ? recreate : markTemplate)(restart);
   }
   return execute(restart);

@@ -5,10 +5,16 @@ import type { Pod } from "../../../core/model/cluster/pod.ts";
 import type { WorkloadName } from "../../../core/model/cluster/workload.ts";
 import { type Reason, ReasonError, makeReason } from "../../../core/model/reason.ts";
 import { type Json, tryParseJsonBytes } from "../../../core/model/untrusted-json.ts";
-import { endRecreation } from "./recreate.ts";
 import { controllerPath, listSelectedPods, readController } from "../resources/workloads.ts";
 import { listOwnPods } from "./read-state.ts";
-import { awaitPods, restartAnnotations, type RestartOptions, watchUntil, type WorkloadRestart } from "./workload-restart.ts";
+import { endRecreation } from "./recreate.ts";
+import {
+  awaitPods,
+  restartAnnotations,
+  type RestartOptions,
+  watchUntil,
+  type WorkloadRestart,
+} from "./workload-restart.ts";
 
 /** Starts a rollout. Repeating it with the same request changes nothing. */
 export async function rollOut(restart: WorkloadRestart): Promise<void> {

@@ -1,11 +1,11 @@
 // Presents the workloads of a hosted control plane as processes that the engine can observe and restart.
-import { hasDowntime } from "../../../core/checks/restart/restart-gap.ts";
 import {
   chooseRestart,
   findUnrestartable,
   hasOnlyUnrestartable,
   listPodVerbs,
 } from "../../../core/checks/restart/choose-restart.ts";
+import { hasDowntime } from "../../../core/checks/restart/restart-gap.ts";
 import {
   describeRollout,
   findSchedulingFailure,
@@ -97,10 +97,7 @@ export function openWorkloads(options: WorkloadsOptions): NodeProcesses {
       const restored: string[] = [];
       for (const { name, manifest } of consumers.filter((one) => one.name === (only ?? one.name))) {
         const path = parseHostedPath(manifest);
-        if (
-          path?.kind === "deployments" &&
-          (await query(name, () => tryRestore(options, path)))
-        )
+        if (path?.kind === "deployments" && (await query(name, () => tryRestore(options, path))))
           restored.push(manifest);
       }
       return restored;
@@ -184,7 +181,11 @@ async function checkRestart(
   if (hosted.controller.isPaused && method !== "in-place") return { state: "cannot", why: "paused" };
   const { stopsFirst } = hosted.controller.workload;
   const unsafe = stopsFirst && { stopsFirst: true as const };
-  const can = { state: "can", ...(state.hasBudget && { hasBudget: true as const }), ...(hasDowntime(hosted.controller) && unsafe) } as const;
+  const can = {
+    state: "can",
+    ...(state.hasBudget && { hasBudget: true as const }),
+    ...(hasDowntime(hosted.controller) && unsafe),
+  } as const;
   if (method === "rollout" || method === "handover" || method === "recreate") {
     const isAllowed = await client.isAllowed({ verb: "patch", group: "apps", resource, namespace, name });
     if (!isAllowed) return { state: "cannot", why: "forbidden", ...unsafe };

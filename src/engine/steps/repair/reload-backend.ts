@@ -81,9 +81,9 @@ async function reinstatePods(context: RunContext): Promise<void> {
     const { callers } = listRoutes(context, step);
     await context.lock.fence(undefined, { allowUnreachable: true });
     for (const workload of step.workloads) {
-const reason = await currentApi(context).reinstate({ workload, callers });
-if (reason !== null) context.emit({ type: "workload", workload, state: "not-ready", reason });
-}
+      const reason = await currentApi(context).reinstate({ workload, callers });
+      if (reason !== null) context.emit({ type: "workload", workload, state: "not-ready", reason });
+    }
   }
 }
 

@@ -2,11 +2,7 @@
 import { isAtRest, listChangeTimes } from "../../../core/checks/key-rotation/api-timeline.ts";
 import { selectRestarts } from "../../../core/checks/key-rotation/api-workloads.ts";
 import { volumeDelayMs } from "../../../core/model/cluster/pod.ts";
-import {
-  formatWorkload,
-  groupByRestartOrder,
-  keepsPods,
-} from "../../../core/model/cluster/workload.ts";
+import { formatWorkload, groupByRestartOrder, keepsPods } from "../../../core/model/cluster/workload.ts";
 import type { AnyStep, PhaseId } from "../../../core/model/plan/plan.ts";
 import type {
   FollowKeysStep,

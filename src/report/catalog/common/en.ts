@@ -109,8 +109,10 @@ export const commonWords = {
     next: "",
     "restart-named-pods":
       "only when an interruption is acceptable, restart the pods (a replaced pod loses the data in its emptyDir and ephemeral volumes, and the restart of a storage plugin can break mounts)",
-"restart-stopping-first": (p: Texts<"workload">) => `to restart ${p.workload}, stop its pods first (scale a Deployment to 0), and start new ones only when the old ones are gone; kubectl rollout restart could run two processes on its data volume`,
-"restart-after-saving": (p: Texts<"workload">) => `before you restart ${p.workload}, save the data in its ephemeral volume, which is deleted with the pod`,
+    "restart-stopping-first": (p: Texts<"workload">) =>
+      `to restart ${p.workload}, stop its pods first (scale a Deployment to 0), and start new ones only when the old ones are gone; kubectl rollout restart could run two processes on its data volume`,
+    "restart-after-saving": (p: Texts<"workload">) =>
+      `before you restart ${p.workload}, save the data in its ephemeral volume, which is deleted with the pod`,
     "relax-budget-first": "relax the PodDisruptionBudget before you try again",
     "restart-protected-pod":
       "switch over or restart the pod that the PodDisruptionBudget protects yourself, and then any other old pods of its workload",

@@ -81,8 +81,10 @@ export const commonWords: Translation<typeof englishWords> = {
     next: "",
     "restart-named-pods":
       "仅在可以接受中断时，才重启这些 Pod（被替换的 Pod 会丢失 emptyDir 和通用临时卷中的数据；重启存储插件可能使已挂载的卷失效）",
-"restart-stopping-first": (p) => `重启 ${p.workload} 时，请先停止其 Pod（Deployment 可缩容到 0），等旧 Pod 消失后再启动新 Pod；kubectl rollout restart 可能使两个进程同时写入其数据卷`,
-"restart-after-saving": (p) => `重启 ${p.workload} 之前，请先保存其通用临时卷中的数据，该卷会随 Pod 一起删除`,
+    "restart-stopping-first": (p) =>
+      `重启 ${p.workload} 时，请先停止其 Pod（Deployment 可缩容到 0），等旧 Pod 消失后再启动新 Pod；kubectl rollout restart 可能使两个进程同时写入其数据卷`,
+    "restart-after-saving": (p) =>
+      `重启 ${p.workload} 之前，请先保存其通用临时卷中的数据，该卷会随 Pod 一起删除`,
     "relax-budget-first": "请先放宽 Pod 干扰预算，然后重试",
     "restart-protected-pod":
       "请自行对受干扰预算保护的 Pod 执行主备切换或重启，然后重启该工作负载其余的旧 Pod",

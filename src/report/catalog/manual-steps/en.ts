@@ -18,7 +18,11 @@ export const manual = {
       `the object is not found${store === "config-map" ? " (this is not the global cluster: skip this step)" : ""}`,
       `the first serial shown is neither ${oldSerialHex === null ? "that of the replaced certificate" : oldSerialHex.toUpperCase()} (the old certificate) nor the second serial (already updated). If the subject is kube-apiserver-etcd-client, the copy is from another control-plane node: continue. With any other subject (TKEStack 1.3.0 and later issues its own 100-year certificate), skip this step`,
       "kubectl replace reports Conflict: the object was modified concurrently, so repeat this step",
-...(store === "config-map" ? ["mounts.txt lists a Deployment with a data volume: remove its line before the last command, scale it to 0, and scale it back when its pods are gone"] : []),
+      ...(store === "config-map"
+        ? [
+            "mounts.txt lists a Deployment with a data volume: remove its line before the last command, scale it to 0, and scale it back when its pods are gone",
+          ]
+        : []),
     ].join("; "),
   expected: ({ store }: ManualStep): string =>
     store === "config-map"
@@ -45,8 +49,10 @@ export const manualStagesEn = {
     `Replace the outdated certificates and their keys in these objects: ${names.join(", ")}`,
   restart:
     "Restart these workloads. After a CA renewal, first wait until kube-root-ca.crt holds the new CA certificate. If you delete a pod that has no controller, the pod is not recreated:",
-  stopFirst: (name: string): string => `Stop the pods of ${name} (scale a Deployment to 0), and start new ones only when the old ones are gone. A rollout could run two processes on its data volume.`,
-  checkVolumes: "Do not use kubectl rollout restart on a Deployment that writes data to a claim or a hostPath. Scale it to 0, wait until its pods are gone, and scale it back.",
+  stopFirst: (name: string): string =>
+    `Stop the pods of ${name} (scale a Deployment to 0), and start new ones only when the old ones are gone. A rollout could run two processes on its data volume.`,
+  checkVolumes:
+    "Do not use kubectl rollout restart on a Deployment that writes data to a claim or a hostPath. Scale it to 0, wait until its pods are gone, and scale it back.",
   findWorkloads:
     "List the workloads. Use kubectl rollout restart to restart each workload that connects to the API server, starting with kube-proxy. A restart deletes emptyDir and ephemeral volumes:",
 };

@@ -12,8 +12,10 @@ export const manualStagesZh: typeof manualStagesEn = {
   objects: (names) => `替换以下对象中过时的证书及其私钥：${names.join("、")}`,
   restart:
     "重启以下工作负载。CA 续期后，请先等待 kube-root-ca.crt 更新为新证书。没有控制器的 Pod 删除后不会重建：",
-  stopFirst: (name) => `请先停止 ${name} 的 Pod（Deployment 可缩容到 0），等旧 Pod 消失后再启动新 Pod。滚动更新可能使两个进程同时写入其数据卷。`,
-  checkVolumes: "对于向 PVC 或 hostPath 写入数据的 Deployment，请勿使用 kubectl rollout restart。请将其缩容到 0，等 Pod 消失后再恢复副本数。",
+  stopFirst: (name) =>
+    `请先停止 ${name} 的 Pod（Deployment 可缩容到 0），等旧 Pod 消失后再启动新 Pod。滚动更新可能使两个进程同时写入其数据卷。`,
+  checkVolumes:
+    "对于向 PVC 或 hostPath 写入数据的 Deployment，请勿使用 kubectl rollout restart。请将其缩容到 0，等 Pod 消失后再恢复副本数。",
   findWorkloads:
     "列出工作负载，并用 kubectl rollout restart 重启其中访问 API 的工作负载，先重启 kube-proxy。重启会删除 emptyDir 卷和通用临时卷：",
 };
@@ -31,7 +33,11 @@ export const manual: typeof englishManual = {
       `找不到该对象${store === "config-map" ? "（说明不是 global 集群：跳过此步）" : ""}`,
       `先显示的序列号既不是 ${oldSerialHex === null ? "被替换证书的序列号" : oldSerialHex.toUpperCase()}（被替换的证书），也不等于随后显示的序列号（表示已完成）：主体为 kube-apiserver-etcd-client 的是其他控制平面节点的副本，可以继续；主体为其他名称的（TKEStack 1.3.0 起自行签发，有效期 100 年）跳过此步`,
       "kubectl replace 报告 Conflict：对象已被并发修改，请重做此步",
-...(store === "config-map" ? ["mounts.txt 中有带数据卷的 Deployment：在执行最后一条命令前删除该行，将其缩容到 0，等 Pod 消失后再恢复副本数"] : []),
+      ...(store === "config-map"
+        ? [
+            "mounts.txt 中有带数据卷的 Deployment：在执行最后一条命令前删除该行，将其缩容到 0，等 Pod 消失后再恢复副本数",
+          ]
+        : []),
     ].join("；"),
   expected: ({ store }) =>
     store === "config-map"

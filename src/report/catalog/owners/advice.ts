@@ -1,17 +1,14 @@
 // The procedure of each owner of a certificate inside a cluster, as ordered advice (ADR 0033).
-import { restartWithKubectl } from "../remedies/advice.ts";
 import type { OwnerId } from "../../../core/checks/in-cluster/owner-table.ts";
 import type { ObjectName } from "../../../core/model/cluster/api-object.ts";
 import type { BackendAddress, CallerRef, CertificateOwner } from "../../../core/model/cluster/in-cluster.ts";
 import type { AdvisedWorkload } from "../../../core/model/cluster/workload.ts";
-import {
-  kubectlCommand,
-  saveAndDeleteCommand,
-} from "../../commands/kubectl-in-cluster.ts";
+import { kubectlCommand, saveAndDeleteCommand } from "../../commands/kubectl-in-cluster.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
 import { remoteTool, type Tool } from "../../tool-command.ts";
 import { type Action, note, onControlPlane, run, when } from "../action.ts";
+import { restartWithKubectl } from "../remedies/advice.ts";
 
 /** A certificate that needs its owner's attention. An `owned` refusal has this shape. */
 export interface OwnedCertificate {

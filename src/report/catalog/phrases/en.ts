@@ -112,8 +112,8 @@ export const restartRisks: Readonly<Record<NamingReason, string>> = {
   "storage-plugin": "it is a storage plugin, whose restart can break the mounts of other pods",
   "on-delete": "its update strategy OnDelete asks for manual restarts",
   "empty-dir": "a restart deletes the contents of an emptyDir volume that may hold data",
-"ephemeral-volume": "a restart deletes its ephemeral volumes, including any emptyDir, which may hold data",
-"data-volume": "it writes to a data volume, so each old process must end before the new one starts",
+  "ephemeral-volume": "a restart deletes its ephemeral volumes, including any emptyDir, which may hold data",
+  "data-volume": "it writes to a data volume, so each old process must end before the new one starts",
 };
 
 const dependence = {
@@ -143,8 +143,10 @@ export const restartEffects = {
     "A pod that restarts in place, such as a bare pod, or that is not running, keeps its projected token. Wait until the kubelet refreshes the token, or recreate the pod. With a data volume, the old pod must be gone before the new one is created.",
   "empty-dir":
     "--restart replaces the pods of a workload that has an emptyDir volume. The data in that volume is lost.",
-"ephemeral-volume": "--restart replaces the pods of a workload that has a generic ephemeral volume. The data in that volume and in any emptyDir is lost.",
-"data-volume": "--restart ends the old process of a workload with a data volume before it starts the new one, so the workload can be briefly down. Do not use kubectl rollout restart or delete its pod: both processes would write to the volume.",
+  "ephemeral-volume":
+    "--restart replaces the pods of a workload that has a generic ephemeral volume. The data in that volume and in any emptyDir is lost.",
+  "data-volume":
+    "--restart ends the old process of a workload with a data volume before it starts the new one, so the workload can be briefly down. Do not use kubectl rollout restart or delete its pod: both processes would write to the volume.",
   job: "--restart interrupts the work of a Job's pod. To avoid that, wait until the pod has completed.",
   "storage-plugin":
     "--restart restarts a storage plugin, which can break the volumes that other pods have mounted. To avoid that, drain each node and delete its plugin pod yourself.",

@@ -165,8 +165,8 @@ export const restartRisks: Readonly<Record<NamingReason, string>> = {
   "storage-plugin": "它是存储插件，重启可能使其他 Pod 的挂载失效",
   "on-delete": "其更新策略 OnDelete 要求手动重启",
   "empty-dir": "重启会清空可能存有数据的 emptyDir 卷",
-"ephemeral-volume": "重启会删除其可能存有数据的临时卷（包括 emptyDir）",
-"data-volume": "它会写入数据卷，因此旧进程必须先终止，新进程才能启动",
+  "ephemeral-volume": "重启会删除其可能存有数据的临时卷（包括 emptyDir）",
+  "data-volume": "它会写入数据卷，因此旧进程必须先终止，新进程才能启动",
 };
 
 const dependence = {
@@ -194,10 +194,12 @@ export function describeDependence({ why, isDisconnected, isUsedOutside, refresh
 
 export const restartEffects = {
   "bare-pod": "--restart 会原地重启独立 Pod 的容器，不会删除该 Pod。",
-  "kept-token": "原地重启的 Pod（如独立 Pod）和未在运行的 Pod 会保留其投射令牌。请等待 kubelet 刷新令牌，或重建该 Pod。如果带有数据卷，必须等旧 Pod 消失后再创建新 Pod。",
+  "kept-token":
+    "原地重启的 Pod（如独立 Pod）和未在运行的 Pod 会保留其投射令牌。请等待 kubelet 刷新令牌，或重建该 Pod。如果带有数据卷，必须等旧 Pod 消失后再创建新 Pod。",
   "empty-dir": "--restart 会替换带有 emptyDir 卷的工作负载的 Pod，该卷中的数据将丢失。",
-"ephemeral-volume": "--restart 会替换带有通用临时卷的工作负载的 Pod，该卷及 emptyDir 中的数据将丢失。",
-"data-volume": "对于带有数据卷的工作负载，--restart 会先终止旧进程再启动新进程，因此服务可能短暂中断。请勿使用 kubectl rollout restart 或删除其 Pod，否则两个进程会同时写入该卷。",
+  "ephemeral-volume": "--restart 会替换带有通用临时卷的工作负载的 Pod，该卷及 emptyDir 中的数据将丢失。",
+  "data-volume":
+    "对于带有数据卷的工作负载，--restart 会先终止旧进程再启动新进程，因此服务可能短暂中断。请勿使用 kubectl rollout restart 或删除其 Pod，否则两个进程会同时写入该卷。",
   job: "--restart 会中断 Job 的 Pod。如需避免，请等待该 Pod 运行完成。",
   "storage-plugin":
     "--restart 会重启存储插件，可能使其他 Pod 已挂载的卷失效。如需避免，请逐个腾空节点并自行删除其上的插件 Pod。",

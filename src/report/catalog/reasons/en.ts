@@ -413,9 +413,12 @@ export const reasons: ReasonWording = {
   "pod-not-terminated": (p) => `pod ${p.pod} did not terminate`,
   "sidecars-not-restarted": (p) =>
     `the kubelet does not restart the sidecars of pod ${p.pod} in place; recreate the pod`,
-  "ephemeral-volume-unapproved": "its pods have an ephemeral volume that may hold data; name it with --restart",
-  "writer-offline": "a pod with a data volume is on an offline node and may still be writing; restart the workload when the node is back",
-  "strategy-not-restored": "its old pod is not known to have ended, so its strategy may still be Recreate; when that pod is gone, restart it with --restart, or restore the strategy from its annotation perennial/rolling-update",
+  "ephemeral-volume-unapproved":
+    "its pods have an ephemeral volume that may hold data; name it with --restart",
+  "writer-offline":
+    "a pod with a data volume is on an offline node and may still be writing; restart the workload when the node is back",
+  "strategy-not-restored":
+    "its old pod is not known to have ended, so its strategy may still be Recreate; when that pod is gone, restart it with --restart, or restore the strategy from its annotation perennial/rolling-update",
   "empty-dir-added": "its pods now have an emptyDir that may hold data; name it with --restart",
   "expect-copies-mode": "known, all or none",
   "eviction-blocked": (p) => `a PodDisruptionBudget does not allow evicting pod ${p.pod}`,

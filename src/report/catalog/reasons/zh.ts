@@ -404,7 +404,8 @@ export const reasons: ReasonWording = {
   "sidecars-not-restarted": (p) => `节点不支持原地重启 Pod ${p.pod} 的边车容器；请重建该 Pod`,
   "ephemeral-volume-unapproved": "其 Pod 带有可能存有数据的通用临时卷；请用 --restart 指定它",
   "writer-offline": "带有数据卷的 Pod 位于离线节点上，可能仍在写入；请在节点恢复后重启该工作负载",
-  "strategy-not-restored": "无法确认其旧 Pod 已终止，因此其更新策略可能仍为 Recreate；请在该 Pod 消失后用 --restart 重启它，或按其注解 perennial/rolling-update 恢复策略",
+  "strategy-not-restored":
+    "无法确认其旧 Pod 已终止，因此其更新策略可能仍为 Recreate；请在该 Pod 消失后用 --restart 重启它，或按其注解 perennial/rolling-update 恢复策略",
   "empty-dir-added": "其 Pod 现在带有可能存有数据的临时卷；请用 --restart 指定它",
   "expect-copies-mode": "known、all 或 none",
   "eviction-blocked": (p) => `Pod 干扰预算不允许驱逐 Pod ${p.pod}`,

@@ -1,13 +1,18 @@
 // Advice for remedies that several findings and refusals share.
-import { restartWorkloadCommands } from "../../commands/kubectl-in-cluster.ts";
 import { decodeAddress } from "../../../core/model/address.ts";
 import { decodeCapabilities } from "../../../core/model/cluster/capabilities.ts";
 import type { NamedCluster } from "../../../core/model/cluster/named-cluster.ts";
-import { type AdvisedWorkload, findNamingReason, formatWorkload, type Workload } from "../../../core/model/cluster/workload.ts";
+import {
+  type AdvisedWorkload,
+  findNamingReason,
+  formatWorkload,
+  type Workload,
+} from "../../../core/model/cluster/workload.ts";
 import type { ErrorParams } from "../../../core/model/errors.ts";
 import type { RefusalCode, SlotsAt } from "../../../core/model/plan/refusal-fields.ts";
 import type { Refusal } from "../../../core/model/plan/refusal.ts";
 import { decryptCommand, installCommand, moveAsideCommand } from "../../commands/files.ts";
+import { restartWorkloadCommands } from "../../commands/kubectl-in-cluster.ts";
 import { moveManifestsCommand } from "../../commands/move-manifests.ts";
 import { grepKubeletLogCommand } from "../../commands/processes.ts";
 import { searchCommand } from "../../commands/search-manifest.ts";

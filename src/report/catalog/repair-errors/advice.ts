@@ -1,5 +1,4 @@
 // Advice for errors about repairs that are refused.
-import { restartWithKubectl } from "../remedies/advice.ts";
 import {
   formatRepairTarget,
   type RepairTarget,
@@ -21,6 +20,7 @@ import { shellQuote } from "../../shell.ts";
 import type { Tool } from "../../tool-command.ts";
 import { type Action, distinctActions, note, run, when } from "../action.ts";
 import { ownerActions } from "../owners/advice.ts";
+import { restartWithKubectl } from "../remedies/advice.ts";
 import type { TopicAdvice } from "../subject.ts";
 
 const maxSimilar = 3;
@@ -113,7 +113,9 @@ export function adviseRepairRefusal(
 /** Restarts the workloads unless an earlier step does, because a controller waits many minutes before it retries a rejected pod. */
 function startPods({ workloads }: Deadlock, earlier: readonly Action[], tool: Tool): readonly Action[] {
   return [
-    ...restartWithKubectl("deadlock-restart", workloads, tool).filter(({ command }) => command === undefined || !earlier.some((one) => one.command === command)),
+    ...restartWithKubectl("deadlock-restart", workloads, tool).filter(
+      ({ command }) => command === undefined || !earlier.some((one) => one.command === command),
+    ),
     ...workloads.map(({ kind, namespace, name }) =>
       run(
         "deadlock-await",

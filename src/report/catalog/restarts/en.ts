@@ -24,8 +24,10 @@ const restartReasons: MessagesOf<RestartReason> = {
   unwell: (r) => `it is unhealthy: ${r.ailment}`,
   "reads-once": () => "it reads its certificates only when it starts",
   "mounts-secret": () => "its pod loaded a Secret or ConfigMap that changes, and reads it only at startup",
-  "in-place": () => "its containers are restarted in place, because deleting a pod could lose or damage its data",
-"stops-first": () => "it is briefly down, because the old process must leave its data volume before the new one starts",
+  "in-place": () =>
+    "its containers are restarted in place, because deleting a pod could lose or damage its data",
+  "stops-first": () =>
+    "it is briefly down, because the old process must leave its data volume before the new one starts",
   "holds-expired": (r) => `${r.slot} has expired, so the process has failed or will fail soon`,
   "holds-authority": (r) =>
     `it verifies its peers with the old certificate of ${r.authorities.join(", ")}, loaded at startup, and will reject all of them after ${formatDate(r.notAfter)}`,

@@ -33,7 +33,7 @@ export const live: typeof englishLive = {
       `它仍用启动时读取的旧 CA 证书（${r.authorities.join("、")}）校验对端，从 ${date(r.notAfter)} 起会全部拒绝`,
     "mounts-secret": () => "其 Pod 加载的 Secret 或 ConfigMap 将被更改，而 Pod 只在启动时读取",
     "in-place": () => "原地重启其容器，因为删除 Pod 可能丢失或损坏其数据",
-"stops-first": () => "它会短暂中断，因为旧进程必须先停止使用数据卷，新进程才能启动",
+    "stops-first": () => "它会短暂中断，因为旧进程必须先停止使用数据卷，新进程才能启动",
     "holds-expired": (r) => `${r.slot} 证书已过期，进程已经或即将不可用`,
     "started-before": (r) => `于 ${date(r.startedAt)} 启动，早于 ${r.slot} 的续期时间，内存中仍是旧证书`,
     "serves-other": (r) => `${r.endpoint} 使用的序列号是 ${r.serialHex}，与磁盘上的不同`,

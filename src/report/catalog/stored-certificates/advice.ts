@@ -1,5 +1,4 @@
 // Advice for findings about access to the API, and certificates in Secrets and ConfigMaps.
-import { restartWithKubectl } from "../remedies/advice.ts";
 import type {
   AccessFailure,
   AccessRole,
@@ -12,6 +11,7 @@ import { remoteTool, type Tool } from "../../tool-command.ts";
 import { type Action, note, onControlPlane, run, when } from "../action.ts";
 import { ownerActions } from "../owners/advice.ts";
 import { reissueSecret } from "../reissue/advice.ts";
+import { restartWithKubectl } from "../remedies/advice.ts";
 import type { TopicAdvice } from "../subject.ts";
 
 function adviseAccess(role: AccessRole): readonly Action[] {

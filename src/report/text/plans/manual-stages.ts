@@ -50,7 +50,9 @@ export function describeManualStages(
   const byHand = [
     ...step(messages.clusterInfo, clusterInfo === null ? [] : [clusterInfo]),
     ...(objects.size === 0 ? [] : [{ text: messages.objects([...objects].map(safeText)), commands: [] }]),
-    ...(listWorkloads !== null || (!isSearched && restarts.length > 0) ? [{ text: messages.checkVolumes, commands: [] }] : []),
+    ...(listWorkloads !== null || (!isSearched && restarts.length > 0)
+      ? [{ text: messages.checkVolumes, commands: [] }]
+      : []),
     ...step(messages.restart, restarts),
     ...stoppedFirst.map((name) => ({ text: messages.stopFirst(safeText(name)), commands: [] })),
     ...step(messages.findWorkloads, listWorkloads === null ? [] : [listWorkloads]),

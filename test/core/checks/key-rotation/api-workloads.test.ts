@@ -8,7 +8,11 @@ import {
   beginObjectChange,
   findChange,
 } from "../../../../src/core/checks/key-rotation/api-timeline.ts";
-import { listPodDependants, previewRestarts, selectRestarts } from "../../../../src/core/checks/key-rotation/api-workloads.ts";
+import {
+  listPodDependants,
+  previewRestarts,
+  selectRestarts,
+} from "../../../../src/core/checks/key-rotation/api-workloads.ts";
 import type { CredentialPod, KeyPolicy } from "../../../../src/core/checks/key-rotation/pod-credentials.ts";
 import { selectTokenSecrets } from "../../../../src/core/checks/key-rotation/token-secrets.ts";
 import { workloadObject, formatWorkload } from "../../../../src/core/model/cluster/workload.ts";
@@ -172,6 +176,14 @@ it("restarts a workload with a data volume only if it is named, and previews its
   const ledger = { ...workload, stopsFirst: "recreate", hasDowntime: true } as const;
   const survey = podSurvey({ pods: [credentialPod(ledger)], timeline: both });
   const names = [formatWorkload(ledger)];
-  expect(previewRestarts(survey, keyPolicy({ restartsWorkloads: true }))).toEqual({ restarted: [], withDowntime: [], notSelected: names });
-  expect(previewRestarts(survey, keyPolicy({ namedWorkloads: [workloadObject(ledger)] }))).toEqual({ restarted: names, withDowntime: names, notSelected: [] });
+  expect(previewRestarts(survey, keyPolicy({ restartsWorkloads: true }))).toEqual({
+    restarted: [],
+    withDowntime: [],
+    notSelected: names,
+  });
+  expect(previewRestarts(survey, keyPolicy({ namedWorkloads: [workloadObject(ledger)] }))).toEqual({
+    restarted: names,
+    withDowntime: names,
+    notSelected: [],
+  });
 });

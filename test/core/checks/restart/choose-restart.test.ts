@@ -50,10 +50,13 @@ const writerOf = (kind: string): Case => ({
 
 const table: Record<RestartMethod | RestartRefusal, Record<string, Case>> = {
   rollout: {
-"a StatefulSet with a claim": of("statefulset", claim),
-"a DaemonSet with data that does not surge": of("daemonset", hostData),
-"replicas that share a claim": { ...of("deployment", { ...claim, replicas: 2 }), pods: [writer, writer] },
-"an ephemeral volume whose loss was approved": { ...ephemeral, workload: { ...deployment.controller.workload, hasEphemeralData: true } },
+    "a StatefulSet with a claim": of("statefulset", claim),
+    "a DaemonSet with data that does not surge": of("daemonset", hostData),
+    "replicas that share a claim": { ...of("deployment", { ...claim, replicas: 2 }), pods: [writer, writer] },
+    "an ephemeral volume whose loss was approved": {
+      ...ephemeral,
+      workload: { ...deployment.controller.workload, hasEphemeralData: true },
+    },
     "a Deployment that surges, even under a budget": { ...deployment, ...budget },
     "a DaemonSet": daemonSet,
     "a StatefulSet": statefulSet,
@@ -76,17 +79,25 @@ const table: Record<RestartMethod | RestartRefusal, Record<string, Case>> = {
     },
     "etcd that stays on its node": { ...deployment, pods: [etcd("node")], staysOnNode: true },
   },
-recreate: {
-"a Deployment with a claim": ledger,
-"a claim that the stored plan does not show": { ...ledger, workload: deployment.controller.workload },
-"a claim and maxSurge 0": of("deployment", { ...claim, strategy: { rollingUpdate: { maxSurge: 0 } } }),
-"a claim, the strategy Recreate and a budget": { ...of("deployment", { ...claim, strategy: { type: "Recreate" } }), ...budget },
-"a backend with data in a hostPath": { ...of("deployment", { ...hostData, replicas: 1 }), prefersHandover: true },
-},
-"writer-offline": { "a claim on an offline node": { ...ledger, pods: [{ ...writer, node: "w1" }], offlineNodes: ["w1"] } },
-"data-in-ephemeral-volume": { "a volume that the plan did not show": ephemeral },
+  recreate: {
+    "a Deployment with a claim": ledger,
+    "a claim that the stored plan does not show": { ...ledger, workload: deployment.controller.workload },
+    "a claim and maxSurge 0": of("deployment", { ...claim, strategy: { rollingUpdate: { maxSurge: 0 } } }),
+    "a claim, the strategy Recreate and a budget": {
+      ...of("deployment", { ...claim, strategy: { type: "Recreate" } }),
+      ...budget,
+    },
+    "a backend with data in a hostPath": {
+      ...of("deployment", { ...hostData, replicas: 1 }),
+      prefersHandover: true,
+    },
+  },
+  "writer-offline": {
+    "a claim on an offline node": { ...ledger, pods: [{ ...writer, node: "w1" }], offlineNodes: ["w1"] },
+  },
+  "data-in-ephemeral-volume": { "a volume that the plan did not show": ephemeral },
   eviction: {
-"an operator's pod with a claim": writerOf("Database"),
+    "an operator's pod with a claim": writerOf("Database"),
     "an operator's pod": owned,
     "a StatefulSet under a budget": { ...statefulSet, ...budget },
     "recovering members under a budget": { ...statefulSet, ...budget, pods: [unready, unready] },
@@ -108,16 +119,27 @@ recreate: {
   },
   "in-place": {
     "a bare pod": {},
-"a paused Deployment with a claim": of("deployment", { ...claim, paused: true }),
-"a claim that a paused template no longer has": { ...of("deployment", { replicas: 1, paused: true }), pods: [writer] },
-"a claim under Argo CD": { controller: parseController("deployment", { metadata: { managedFields: [{ manager: "argocd-controller" }] }, spec: claim }) },
-"a claim of a webhook for its own pods": { ...ledger, admits: "own-pods" },
-"a claim that only one of two replicas could mount": { ...of("deployment", { ...claim, replicas: 2 }), pods: [writer, parsePod(claim.template)] },
-"replicas with data in a hostPath": of("deployment", hostData),
-"a DaemonSet with data that surges": of("daemonset", { ...hostData, ...surge }),
-"a ReplicaSet's pod with a claim": writerOf("ReplicaSet"),
-"a Job's pod with a claim": writerOf("Job"),
-"a hosted component with an ephemeral volume": { ...ephemeral, restoresService: true },
+    "a paused Deployment with a claim": of("deployment", { ...claim, paused: true }),
+    "a claim that a paused template no longer has": {
+      ...of("deployment", { replicas: 1, paused: true }),
+      pods: [writer],
+    },
+    "a claim under Argo CD": {
+      controller: parseController("deployment", {
+        metadata: { managedFields: [{ manager: "argocd-controller" }] },
+        spec: claim,
+      }),
+    },
+    "a claim of a webhook for its own pods": { ...ledger, admits: "own-pods" },
+    "a claim that only one of two replicas could mount": {
+      ...of("deployment", { ...claim, replicas: 2 }),
+      pods: [writer, parsePod(claim.template)],
+    },
+    "replicas with data in a hostPath": of("deployment", hostData),
+    "a DaemonSet with data that surges": of("daemonset", { ...hostData, ...surge }),
+    "a ReplicaSet's pod with a claim": writerOf("ReplicaSet"),
+    "a Job's pod with a claim": writerOf("Job"),
+    "a hosted component with an ephemeral volume": { ...ephemeral, restoresService: true },
     "etcd in an emptyDir": { ...deployment, pods: [etcd("pod")], prefersHandover: true },
     "etcd that could leave its node": { ...deployment, pods: [etcd("node")] },
     "etcd without a quorum": { ...statefulSet, pods: [etcd("persistent", unready), unready] },
@@ -189,9 +211,9 @@ it.each([
   ["statefulset", { replicas: 1 }, true],
   ["statefulset", {}, false],
   ["daemonset", { replicas: 1 }, false],
-["deployment", claim, true],
-["deployment", hostData, false],
-["daemonset", { ...hostData, ...surge }, true],
+  ["deployment", claim, true],
+  ["deployment", hostData, false],
+  ["daemonset", { ...hostData, ...surge }, true],
 ] as const)("the restart of a %s with %j has downtime: %s", (kind, spec, expected) => {
   expect(hasDowntime(of(kind, spec).controller)).toBe(expected);
 });
