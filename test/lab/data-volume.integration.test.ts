@@ -6,7 +6,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { closeOpenRun } from "../../src/app/operations/run/runs.ts";
 import { mainState } from "../../src/app/target/target.ts";
-import { parseLiveChoice } from "../../src/cli/options/requests.ts";
 import { type Json, objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import type { KubeClient } from "../../src/drivers/kubernetes/client/client.ts";
 import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
@@ -105,7 +104,7 @@ async function succeed(...words: readonly string[]): Promise<void> {
 /** `runs close` has no `--probe`, without which the command contacts nothing below `--root`. */
 async function close(): Promise<void> {
   const root = join(dir, "m1");
-  const target = nodeSession(root, { live: parseLiveChoice({ root, probe: true }) });
+  const target = nodeSession(root, { live: { runtime: null } });
   await closeOpenRun(target, (await unfinishedRun(mainState(target)))?.run ?? "", {});
 }
 

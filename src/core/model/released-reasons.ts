@@ -609,4 +609,10 @@ export const releasedSentences = {
     "the kubelet on {node:word} has not loaded the changed ConfigMap {name:word}; restart that kubelet",
   "csr-names-refused": "CSR {name:word} for {names} differs from the plan or fails the review",
   "planned-without-tunnels": "it was made while SSH forwarding was refused, and takes that for an outage",
+  "ephemeral-volume-unapproved":
+    "its pods have an ephemeral volume that may hold data; name it with --restart",
+  "writer-offline":
+    "a pod with a data volume is on an offline node and may still be writing; restart the workload when the node is back",
+  "strategy-not-restored":
+    "its old pod is not known to have ended, so its strategy may still be Recreate; when that pod is gone, restart it with --restart, or restore the strategy from its annotation perennial/rolling-update",
 } as const;
