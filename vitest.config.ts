@@ -35,7 +35,8 @@ const common = {
   pool: "forks",
   isolate: false,
   // Tests start thousands of processes, and each start copies the page tables of the worker: its heap stays small.
-  execArgv: ["--heap-growing-percent=50"] as string[],
+  // Few functions stay hot, so inlining costs the optimizing compiler more time than it saves.
+  execArgv: ["--heap-growing-percent=50", "--no-turbo-inlining"] as string[],
   // OpenSSL 3 and Node.js parse these CA bundles at every start, which is most of the time of a short command.
   env: { SSL_CERT_FILE: "/dev/null", NODE_EXTRA_CA_CERTS: "" },
   // Against hanging: what takes a second alone takes twenty where others are at work on the same cores.

@@ -26,7 +26,8 @@ interface Scene {
 
 /**
  * A login that prints noise before the shell starts, and a sudo that first checks whether the passwords are
- * exposed.
+ * exposed. It then hides this machine's processes: a check would find the kubelets of other tests, and record them in
+ * /var/lib/perennial.
  */
 async function setUp(): Promise<Scene> {
   const directory = mkdtempSync(join(tmpdir(), "pass-"));
@@ -38,7 +39,7 @@ async function setUp(): Promise<Scene> {
     `${places} | grep -c -e 'correct [h]orse' -e 'right [o]ne for' >'${directory}/leaks'`,
     "prompt= ; while :; do case $1 in -S) shift;; -p) prompt=$2; shift 2;; *) break;; esac; done",
     `for try in 1 2 3; do printf %s "$prompt" >&2; IFS= read -r given || exit 1; echo asked >>'${directory}/asked'`,
-    `[ "$given" = '${sudoPassword}' ] && exec "$@"; echo 'Sorry, try again.' >&2; done; exit 1`,
+    `[ "$given" = '${sudoPassword}' ] && exec unshare -pf --mount-proc "$@"; echo 'Sorry, try again.' >&2; done; exit 1`,
   ];
   writeFileSync(join(bin, "sudo"), lines.join("\n"));
   chmodSync(join(bin, "sudo"), 0o755);
@@ -64,7 +65,7 @@ function piped(args: readonly string[], input: string): Promise<ProcessResult> {
   return finished(child);
 }
 
-/** Returns the error of reading the node. There may be none, because the servers of other tests run on the same machine. */
+/** Returns the error of reading the node, if there is one. */
 function errorIn(out: string): string {
   const answer = JSON.parse(out) as {
     readonly findings: readonly { readonly params: { readonly error?: { readonly code: string } } }[];
@@ -72,7 +73,7 @@ function errorIn(out: string): string {
   return answer.findings.flatMap(({ params }) => params.error?.code ?? [])[0] ?? "";
 }
 
-describe("SSH and sudo passwords", { ...needs("ssh-passwords"), timeout: 90_000 }, () => {
+describe("SSH and sudo passwords", needs("ssh-passwords"), () => {
   it("are read from stdin without a terminal, work for login and sudo, and are never exposed", async () => {
     const { folder: directory, file } = await setUp();
     const args = ["check", "-f", file, "-k", "-K", "-o", "json"];

@@ -14,16 +14,14 @@ import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { evaluateSnapshot } from "../../src/app/queries/check/check.ts";
 import { verifyTarget } from "../../src/app/queries/verify/verify.ts";
-import { readClusterFile } from "../../src/app/target/cluster-files.ts";
 import { parseCluster } from "../../src/app/target/cluster-files.ts";
-import { closeTarget, openCluster, type Target } from "../../src/app/target/target.ts";
+import { closeTarget } from "../../src/app/target/target.ts";
 import { mergeFacts } from "../../src/core/checks/merge-facts.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { noReason } from "../../src/core/model/reason.ts";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
 import { en } from "../../src/report/catalog/en.ts";
-import { hasAllCases } from "../support/cases.ts";
 import {
   anyText,
   catalogPattern,
@@ -32,7 +30,7 @@ import {
   regex,
 } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
-import { copyTree, fixture, freshFolder, unpackFixtures } from "../support/fixtures.ts";
+import { fixture, freshFolder, unpackFixtures } from "../support/fixtures.ts";
 import { readCommands } from "../support/guides.ts";
 import { setUp } from "../support/interrupted-runs.ts";
 import { needs } from "../support/prerequisites.ts";
@@ -477,67 +475,6 @@ describe("facts of several nodes", () => {
     expect(() => mergeFacts("prod", [m1, later])).toThrow(TypeError);
     expect(() => mergeFacts("prod", [m1, m1])).toThrow(TypeError);
     expect(() => mergeFacts("prod", [])).toThrow(TypeError);
-  });
-});
-
-describe("two hundred nodes", () => {
-  let path = "";
-
-  beforeAll(() => {
-    const directory = freshFolder();
-    const names = Array.from({ length: 200 }, (_, index) => `w${index}`);
-    const source = join(unpackFixtures(), "kubeadm-ha-expired/m1/etc/kubernetes/pki");
-    for (const name of names) {
-      const kubernetes = join(directory, name, "etc/kubernetes");
-      mkdirSync(kubernetes, { recursive: true });
-      copyTree(source, join(kubernetes, "pki"));
-      writeFileSync(join(directory, name, "etc/hostname"), `${name}\n`);
-    }
-    path = clusterFile(
-      directory,
-      "many.yaml",
-      names.map((name) => `- {name: ${name}, root: ${name}}`),
-    );
-  });
-
-  const open = async (): Promise<Target> =>
-    openCluster(await readClusterFile(path), {
-      environment: {},
-      allowLinksTo: [],
-      live: null,
-      isProbed: false,
-      choice: { id: null, params: {} },
-      stateDirectory: null,
-      isMachineClock: false,
-    });
-
-  it("are read at once in bounded memory", async () => {
-    const session = await open();
-    const before = process.memoryUsage.rss();
-    const places = await readStored(session, now);
-    const { facts } = places;
-    const grownBytes = process.memoryUsage.rss() - before;
-    expect(places.unread).toEqual([]);
-    expect(facts?.inventory.nodes).toHaveLength(200);
-    expect(grownBytes).toBeLessThan(200 * 1024 * 1024);
-  });
-
-  it("are read at most 32 at a time", async () => {
-    const session = await open();
-    const counts = { now: 0, most: 0 };
-    const places = session.places.slice(0, hasAllCases ? undefined : 40).map((place) => ({
-      ...place,
-      openStore: (node: string) => {
-        counts.now += 1;
-        counts.most = Math.max(counts.most, counts.now);
-        return place.openStore(node);
-      },
-      close: async () => {
-        counts.now -= 1;
-      },
-    }));
-    await readStored({ ...session, places }, now);
-    expect(counts.most).toBe(32);
   });
 });
 

@@ -1,8 +1,7 @@
 // Runs the command that `diagnose` advises verbatim on the affected tree. It must fix the problem and never
 // add one.
-import { execFileSync } from "node:child_process";
-import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { Readable } from "node:stream";
 import { describe, expect, it } from "vitest";
 import { diagnoseNode } from "../../src/app/queries/diagnose/diagnose.ts";
@@ -10,19 +9,11 @@ import type { ClockWitness } from "../../src/core/model/cluster/clock.ts";
 import { runCli } from "../support/cli.ts";
 import { choice, controlPlane, day, nodeAt, today } from "../support/control-plane.ts";
 import { type Answer, causes, diagnosed, follow } from "../support/diagnosis.ts";
-import { fixture, freshFolder, withoutLoadBalancer } from "../support/fixtures.ts";
-import { needs } from "../support/prerequisites.ts";
-import { localShell, typeAdvice } from "../support/type-advice.ts";
+import { fixture, withoutLoadBalancer } from "../support/fixtures.ts";
+import { typeAdvice } from "../support/type-advice.ts";
+import { problems, pki } from "./diagnose-advice-support.ts";
 
 const expired = "kubeadm-ecdsa-expired/m1";
-
-async function problems(root: string): Promise<readonly string[]> {
-  const { out } = await runCli(["check", "--root", root, "-o", "json"]);
-  const { findings } = JSON.parse(out) as {
-    readonly findings: readonly { readonly code: string; readonly name: string; readonly severity: string }[];
-  };
-  return findings.filter(({ severity }) => severity !== "info").map(({ code, name }) => `${code} ${name}`);
-}
 
 /** Follows the advice until no advised command changes anything. Returns the commands without the root. */
 async function followAdvice(root: string, log: string): Promise<readonly string[]> {
@@ -42,10 +33,6 @@ async function followAdvice(root: string, log: string): Promise<readonly string[
     expect(after.length < before.length || before.length === 0).toBe(true);
   }
   throw new Error(`no end: ${done.join("; ")}`);
-}
-
-function pki(root: string, path: string): string {
-  return join(root, "etc/kubernetes/pki", path);
 }
 
 describe("following the advice of diagnose", () => {
@@ -150,49 +137,6 @@ describe("following the advice of diagnose", () => {
     await follow(answer.next.command ?? "");
     expect(causes(await diagnosed(root, line)).join()).not.toContain("wrong-name");
   });
-
-  it(
-    "issues the right certificate for a member that presents another member's",
-    needs("openssl"),
-    async () => {
-      const [m1, m3] = [fixture("kubeadm-ha-expired/m1"), fixture("kubeadm-ha-expired/m3")];
-      for (const root of [m1, m3]) await follow(`perennial renew --root ${root}`);
-      for (const name of ["server", "peer"])
-        for (const end of ["crt", "key"])
-          copyFileSync(pki(m1, `etcd/${name}.${end}`), pki(m3, `etcd/${name}.${end}`));
-      const before = await problems(m3);
-      expect(before.join()).toContain("san-missing etcd-peer");
-      const sans = execFileSync("openssl", [
-        "x509",
-        "-noout",
-        "-ext",
-        "subjectAltName",
-        "-in",
-        pki(m1, "etcd/peer.crt"),
-      ]);
-      const names = [...sans.toString().matchAll(/DNS:([\w.-]+)/g)].map((match) => `"${match[1]}"`);
-      const answer = await diagnosed(
-        m1,
-        `rejected connection from "192.0.2.13:5312" (error "tls: \\"192.0.2.13\\" does not match any of DNSNames [${names.join(" ")}]", ServerName "")`,
-      );
-      expect(answer.diagnoses[0]?.cause).toBe("copied-certificate");
-      const renewal = "perennial renew etcd-server etcd-peer -f cluster.yaml";
-      expect(answer.next.command).toBe(
-        `{ [ -e cluster.yaml ] || perennial init --root ${m1}; } && ${renewal}`,
-      );
-      const file = join(freshFolder(), "cluster.yaml");
-      const nodes = [m1, m3].map((root, index) => `- {name: m${2 * index + 1}, root: ${root}}`);
-      const head = ["apiVersion: perennial/v1", "kind: Cluster", "name: c", "nodes:"];
-      writeFileSync(file, [...head, ...nodes, ""].join("\n"));
-      const shell = (command: string) => localShell()(`cd ${dirname(file)} && ${command} --yes`);
-      await typeAdvice(
-        "step renew-there: {",
-        { code: answer.code, out: JSON.stringify(answer), err: "" },
-        { shell },
-      );
-      expect((await problems(m3)).join()).not.toContain("san-missing");
-    },
-  );
 
   it("replaces a previous cluster's kubeconfig with the right one, and keeps the old one next to it", async () => {
     const root = fixture(expired);

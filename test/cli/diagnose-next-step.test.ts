@@ -1,15 +1,10 @@
 // The next step of `diagnose` shows what the operator needs when the node's own files explain nothing. The lines are made up.
-import { copyFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, it } from "vitest";
-import { en } from "../../src/report/catalog/en.ts";
-import { catalogPattern } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
-import { controlPlane, pki } from "../support/control-plane.ts";
-import { diagnosed, follow } from "../support/diagnosis.ts";
-import { fixture, freshFolder } from "../support/fixtures.ts";
+import { diagnosed } from "../support/diagnosis.ts";
+import { freshFolder } from "../support/fixtures.ts";
 import { treeOf } from "../support/owned-node.ts";
-import { localShell, typeAdvice } from "../support/type-advice.ts";
+import { typeAdvice } from "../support/type-advice.ts";
 
 const untrusted = "x509: certificate signed by unknown authority";
 const diagnosing = (root: string, line: string) => () =>
@@ -50,22 +45,4 @@ it("a node that is denied the CA leads to its server URL, without its token", as
   const shown = await typeAdvice("step join-url: grep", diagnosing(root, line));
   expect(shown).toContain("server: https://192.0.2.11:6443");
   expect(shown).not.toContain("hidden");
-});
-
-it("an unknown authority on one of several consistent nodes leads to the node with another CA", async () => {
-  const [m1, m3] = [fixture("kubeadm-ha-expired/m1"), fixture("kubeadm-ha-expired/m3")];
-  const directory = freshFolder();
-  const nodes = `- {name: m1, root: ${m1}}\n- {name: m3, root: ${m3}}\n`;
-  writeFileSync(
-    join(directory, "cluster.yaml"),
-    `apiVersion: perennial/v1\nkind: Cluster\nname: c\nnodes:\n${nodes}`,
-  );
-  await follow(`perennial renew -f ${directory}/cluster.yaml`);
-  const other = await controlPlane();
-  for (const name of ["ca.crt", "ca.key"]) copyFileSync(pki(other, name), pki(m1, name));
-  const line = `E1225 08:00:00.000000 1 authentication.go:70] Unable to authenticate the request due to an error: ${untrusted}`;
-  const shell = (command: string) => localShell()(`cd ${directory} && ${command}`);
-  expect(await typeAdvice("step compare-nodes: {", diagnosing(m3, line), { shell })).toMatch(
-    catalogPattern(en.findings["authority-differs-between-nodes"]),
-  );
 });

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { combinations } from "../support/cases.ts";
 import { fixture } from "../support/fixtures.ts";
 import { checkTree, pki, planTree, summary } from "../support/hostile.ts";
 import { snapshotTree } from "../support/tree.ts";
@@ -170,27 +171,24 @@ const damageNames: readonly DamageName[] = [
   "link out of the root",
 ];
 
-describe.each(damageNames)("%s", (damage) => {
-  it.each(objectNames)(
-    "%s: gives one finding that names it, and a plan that does not touch the rest",
-    async (object) => {
-      const root = damagedTree(object, damage);
-      // The big file is not worth hashing twice.
-      const before = damage === "100 MB, sparse" ? {} : snapshotTree(root);
-      const checked = await checkTree(root);
-      const finding = expected[damage][objectNames.indexOf(object)] ?? "";
-      expect(summary(checked)).toEqual(finding === nothing ? [] : [finding]);
-      expect(checked.code).toBe(finding === nothing ? 0 : 3);
-      for (const { address } of checked.findings)
-        expect(address).toMatchObject({ node: "m1", path: `/${objects[object]}` });
-      const plan = await planTree(root);
-      const name = object === "kubeconfig" ? "admin.conf" : "apiserver";
-      expect({ code: plan.code, refusals: plan.refusals, [name]: plan.decisions[name] }).toEqual({
-        code: 0,
-        refusals: [],
-        [name]: expectedDecision(object, damage),
-      });
-      if (damage !== "100 MB, sparse") expect(snapshotTree(root)).toEqual(before);
-    },
-  );
+describe.each(combinations(damageNames, objectNames))("%s", (damage, object) => {
+  it(`${object}: gives one finding that names it, and a plan that does not touch the rest`, async () => {
+    const root = damagedTree(object, damage);
+    // The big file is not worth hashing twice.
+    const before = damage === "100 MB, sparse" ? {} : snapshotTree(root);
+    const checked = await checkTree(root);
+    const finding = expected[damage][objectNames.indexOf(object)] ?? "";
+    expect(summary(checked)).toEqual(finding === nothing ? [] : [finding]);
+    expect(checked.code).toBe(finding === nothing ? 0 : 3);
+    for (const { address } of checked.findings)
+      expect(address).toMatchObject({ node: "m1", path: `/${objects[object]}` });
+    const plan = await planTree(root);
+    const name = object === "kubeconfig" ? "admin.conf" : "apiserver";
+    expect({ code: plan.code, refusals: plan.refusals, [name]: plan.decisions[name] }).toEqual({
+      code: 0,
+      refusals: [],
+      [name]: expectedDecision(object, damage),
+    });
+    if (damage !== "100 MB, sparse") expect(snapshotTree(root)).toEqual(before);
+  });
 });

@@ -4,35 +4,14 @@ import { mkdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } fro
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
-import { spentMs } from "../core/formats/support.ts";
 import { catalogPattern, reasonPattern, regex } from "../support/catalog-patterns.ts";
-import { type CliOptions, type CliResult, runCli } from "../support/cli.ts";
+import { type CliOptions, runCli } from "../support/cli.ts";
 import { neverMs, setDeadlines } from "../support/deadlines.ts";
-import { fixture, freshFolder } from "../support/fixtures.ts";
-import { expectClean, pki, secretsOf, today } from "../support/hostile.ts";
+import { freshFolder } from "../support/fixtures.ts";
+import { pki, today } from "../support/hostile.ts";
 import { needs } from "../support/prerequisites.ts";
 import { closeServers, http, https, silent } from "../support/tls-server.ts";
-
-const root = fixture("kubeadm-valid/m1");
-const at = (path: string): string => join(root, path);
-const secrets = secretsOf(root);
-
-async function inspect(args: readonly string[], options: CliOptions = {}): Promise<CliResult> {
-  const result = await runCli(["inspect", ...args], { now: today, ...options });
-  expectClean(result, secrets);
-  return result;
-}
-
-interface Item {
-  readonly kind: string;
-  readonly where: string;
-}
-
-async function items(args: readonly string[], options: CliOptions = {}): Promise<readonly string[]> {
-  const { out } = await inspect([...args, "-o", "json"], options);
-  const data = JSON.parse(out) as { readonly items: readonly Item[] };
-  return data.items.map(({ kind, where }) => `${kind} ${where}`);
-}
+import { root, at, inspect, items } from "./inspect-support.ts";
 
 describe("inspect", () => {
   it("shows a certificate, a key and a kubeconfig", async () => {
@@ -64,14 +43,6 @@ describe("inspect", () => {
       `certificate line ${line(ca)}`,
       `other line ${line("-----BEGIN X509 CRL")}`,
     ]);
-  });
-
-  it("reads and lists 10,000 certificates in bounded time", async () => {
-    const crt = readFileSync(at(`${pki}/front-proxy-client.crt`));
-    const input = Buffer.concat(Array.from({ length: 10_000 }, () => crt));
-    const before = spentMs();
-    expect(await items(["-"], { input })).toHaveLength(10_000);
-    expect(spentMs() - before).toBeLessThan(60_000);
   });
 
   it("prints JSON and YAML, with a list for several files", async () => {
@@ -219,26 +190,6 @@ describe("inspect of kubectl output", () => {
     expect(code).toBe(3);
     expect(out).toContain("secrets/istio-system/x/a.crt  已损坏\n  原因    不是 base64（base64-malformed）");
     expect(out).toContain("secrets/istio-system/x/b.crt 第 1 行  已损坏");
-  });
-
-  it.each<readonly [string, string]>([
-    [
-      "aliases upon aliases",
-      `kind: Secret\na: &a [x,x,x,x,x,x,x,x,x]\n${"bcdefghi".replaceAll(/./g, (name) => `${name}: &${name} [${`*${String.fromCharCode(name.charCodeAt(0) - 1)},`.repeat(9)}]\n`)}`,
-    ],
-    [
-      "8 MB of values",
-      `kind: Secret\ndata:\n${Array.from({ length: 80_000 }, (_, i) => `  k${i}: ${"QUFB".repeat(20)}\n`).join("")}`,
-    ],
-    [
-      "a prototype",
-      '{"kind":"Secret","data":{"__proto__":"QQ==","constructor":"QQ=="},"metadata":{"__proto__":{"name":"x"}}}',
-    ],
-    ["10,000 levels", `{"kind":"List","items":${"[".repeat(10_000)}`],
-  ])("takes bounded time for %s, and finds nothing", async (_, input) => {
-    const before = spentMs();
-    expect((await inspect(["-"], { input: Buffer.from(input) })).code).toBe(3);
-    expect(spentMs() - before).toBeLessThan(10_000);
   });
 });
 

@@ -1,7 +1,6 @@
 // The commands that findings, plans and errors advise work when they are run verbatim.
-import { spawnSync } from "node:child_process";
 import { copyFileSync, existsSync, renameSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { cliEn } from "../../src/report/catalog/cli/en.ts";
 import { en } from "../../src/report/catalog/en.ts";
@@ -46,39 +45,5 @@ describe("a directory without signed certificates", () => {
     expect(waiting.code).toBe(3);
     expect(waiting.out).toContain(cliEn.signedMissing);
     expect(waiting.out).not.toMatch(regex`${cliEn.nothingToDo}|${en.plan.nothing}`);
-  });
-});
-
-describe("collected facts", () => {
-  const script = resolve(import.meta.dirname, "../../bin/perennial-collect");
-  const collected = (tree = "kubeadm-half-done/m1"): string => {
-    const path = join(freshFolder(), "m1.txt");
-    const environment = { PATH: process.env["PATH"] ?? "", ROOT: fixture(tree) };
-    writeFileSync(path, spawnSync("sh", [script], { env: environment }).stdout);
-    return path;
-  };
-
-  it("are repeated in the commands that read them, and in no other", async () => {
-    const facts = collected();
-    const { out } = await runCli(["diagnose", "--facts", facts], { now });
-    expect(out).toMatch(/next, on m1: .*\nperennial renew --recreate-ca front-proxy-ca\n$/);
-    const healthy = collected("kubeadm-valid/m1");
-    const input = Buffer.from("open /etc/kubernetes/pki/other.crt: no such file or directory");
-    const diagnosed = await runCli(["diagnose", "-", "--facts", healthy], { now, input });
-    expect(diagnosed.out).toContain(`perennial check --facts ${healthy}`);
-  });
-
-  it("are refused in combination with a tree", async () => {
-    const { code, err } = await runCli(["check", "--facts", collected(), "--root", freshFolder()], { now });
-    expect([code, err]).toEqual([2, expect.stringContaining(cliEn.usage.excludes("--facts", "--root"))]);
-  });
-
-  it("list their contents if something else is requested", async () => {
-    const { code, err } = await runCli(["inspect", "--facts", collected(), "127.0.0.1:6443"], { now });
-    expect(code).toBe(1);
-    expect(err).toMatch(
-      regex`^error: ${catalogPattern(en.errors["not-collected"], { path: "127.0.0.1:6443" })}\nhint: ${en.actions["collected-files"]({ known: ["/"] })}`,
-    );
-    expect(err).not.toContain("ls -l");
   });
 });

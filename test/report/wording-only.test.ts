@@ -9,7 +9,7 @@ import { scriptCommands } from "../../src/report/commands/saved-files.ts";
 import { prepareForDisplay } from "../../src/report/display-data.ts";
 import { messageForCode } from "../../src/report/message-for-code.ts";
 import { toolCommand } from "../../src/report/tool-command.ts";
-import { runCli } from "../support/cli.ts";
+import { runCliFromSource } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
 import { planSamples } from "./samples.ts";
 
@@ -25,7 +25,7 @@ function replaceMessages(tables: readonly object[]): () => void {
 }
 
 async function commandsAndExitCode(words: readonly string[]) {
-  const { code, out, err } = await runCli(words);
+  const { code, out, err } = await runCliFromSource(words);
   const commands = (out + err).match(/(?:perennial|systemctl) (?:(?!; then )[^"\n])*(?=; then |"|$)/gm) ?? [];
   return { code, commands, hasPlaceholder: (out + err).includes(placeholder) };
 }

@@ -42,7 +42,10 @@ export function expectClean({ out, err }: CliResult, secrets: readonly string[] 
   for (const { errors } of [en, zh])
     expect(all).not.toMatch(messagePattern(errors.internal({ reason: anyValue })));
   expect(all).not.toMatch(/\n\s+at .*\.ts:\d/);
-  for (const secret of secrets) expect(all.includes(secret), "key bytes in the output").toBe(false);
+  expect(
+    secrets.some((secret) => all.includes(secret)),
+    "key bytes in the output",
+  ).toBe(false);
   if (err.includes("error:")) expect(err).toContain("hint:");
 }
 

@@ -14,7 +14,7 @@ export interface SshdOptions {
   /** Lines of ssh_config for the alias, before the usual ones. */
   readonly clientSettings?: readonly string[];
   readonly banner?: string;
-  /** Root's password, for this sshd only, which gets a private /etc/shadow and /var/lib. Needs "ssh-passwords". */
+  /** Root's password, for this sshd only, which gets a private /etc/shadow. Needs "ssh-passwords". */
   readonly password?: string;
   /** One line of POSIX sh that runs before the command and may print anything, like ~/.ssh/rc. */
   readonly prelude?: string;
@@ -136,9 +136,7 @@ function shadowed(directory: string, password: string): readonly string[] {
   const shadow = join(directory, "shadow");
   const hash = spawnSync("openssl", ["passwd", "-6", "-stdin"], { input: `${password}\n`, encoding: "utf8" });
   writeFileSync(shadow, `root:${hash.stdout.trim()}:19000:0:99999:7:::\n`, { mode: 0o600 });
-  // A check of this "node" sees the kubelets of other tests, and records how to start them in the node's state directory.
-  const mounts = `mount --bind '${shadow}' /etc/shadow && mount -t tmpfs tmpfs /var/lib`;
-  return ["-m", "sh", "-c", `${mounts} && exec "$@"`, "sh"];
+  return ["-m", "sh", "-c", `mount --bind '${shadow}' /etc/shadow && exec "$@"`, "sh"];
 }
 
 /** Returns all descendants of a process, direct children first. */
