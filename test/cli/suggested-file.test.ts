@@ -1,8 +1,11 @@
 // Suggested commands never name the cluster file of another cluster.
 import { symlinkSync, writeFileSync } from "node:fs";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { describesNode } from "../../src/core/checks/nodes/listed-node.ts";
 import type { ClusterNode } from "../../src/core/model/cluster/cluster.ts";
+import { AppError } from "../../src/core/model/errors.ts";
+import { setSuggestedFile } from "../../src/report/commands/cluster-file.ts";
+import { formatError } from "../../src/report/text/error-text.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 
@@ -66,7 +69,14 @@ describe("the suggested cluster file", () => {
     writeFileSync("cluster.yaml", "kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n");
     const root = fixture("kubeadm-ha-expired/m3");
     expect(await run("check", root)).toContain("renew -f cluster-2.yaml");
-    await run("renew --yes --keep-key", root);
-    expect(await run("rotate ca", root)).toContain("rotate KEY -f cluster-2.yaml");
+  });
+
+  it("is used by a refused rotation", () => {
+    setSuggestedFile({ path: "cluster-2.yaml", exists: false });
+    onTestFinished(() => setSuggestedFile({ path: "cluster.yaml", exists: false }));
+    const error = new AppError("rotation-refused", { why: "other-nodes", nodes: ["m2"] });
+    expect(formatError(error, "en", [])).toContain(
+      "init --out cluster-2.yaml && perennial rotate KEY -f cluster-2.yaml",
+    );
   });
 });
