@@ -76,6 +76,7 @@ export class MemoryApi extends MemoryObjects {
       },
       listPods: async () => ({ pods: this.pods.map(({ pod }) => pod), published: [] }),
       refreshVolumes: async () => {},
+      reinstate: async () => null,
       restart: async ({ workload, pods, skippedNodes = [] }) => {
         for (const one of this.pods.filter(
           ({ pod }) => formatWorkload(pod.workload) === formatWorkload(workload),
