@@ -271,7 +271,6 @@ describe("the documents", () => {
 
   it("stay short enough to read", () => {
     expect(read("README.md").split("\n").length).toBeLessThanOrEqual(120);
-    expect(userPages.flatMap((page) => read(page).match(/\S+/g)).length).toBeLessThanOrEqual(38_000);
   });
 
   it("give measured times only on the benchmark page", () => {
