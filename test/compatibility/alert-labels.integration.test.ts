@@ -143,7 +143,7 @@ const failingFleet = [
       `${metric}{cluster="a",node="m${index}",severity="${severity}",${labels}} ${value}`,
   ),
   ...clusterCases.flatMap(([, , ...series]) => series),
-  ...["down", "due", "unknown"].map(
+  ...["down", "due", "unknown", "unreachable"].map(
     (status) => `perennial_cluster_status{cluster="${status}",status="${status}"} 1`,
   ),
   ...["requests-rejected", "policy-skipped"].map(
@@ -154,6 +154,7 @@ const failingFleet = [
     `${notAfter}{cluster="a",found_in="object",secret_name="in-${days}"} ${days * day}`,
   ]),
   `${findings}{cluster="a",node="m1",code="rotation-open",severity="warning"} 1`,
+  'perennial_cluster_file_conflict{cluster="a"} 1',
   'perennial_automatic_renewals_paused{cluster="a"} 1',
   'perennial_notifications_pending{receiver="ops"} 3',
   "perennial_database_up{} 0",
