@@ -10,6 +10,7 @@ import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-cl
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
 import { builtCli } from "../support/cli.ts";
 import { needs } from "../support/prerequisites.ts";
+import { isExhaustive } from "../support/release-tier.ts";
 import { startControllers } from "../support/rotation-controllers.ts";
 import { snapshotTree } from "../support/tree.ts";
 import { dumpObjects, loadObjects, type StoredObjects } from "./api-objects.ts";
@@ -200,7 +201,10 @@ describe("on a real API server", needs("api-server", "lab", "mounts", "ip"), () 
   });
 });
 
-describe.each(releases)("a paused rotation of %s", needs("lab", "mounts", "ip"), (release) => {
+// A rotation is the slowest case, so only `npm run test:release` repeats it for every release.
+const rotations = isExhaustive ? releases : releases.slice(0, 1);
+
+describe.each(rotations)("a paused rotation of %s", needs("lab", "mounts", "ip"), (release) => {
   const cas = ["ca", "etcd/ca", "front-proxy-ca"];
 
   async function openRotation() {
