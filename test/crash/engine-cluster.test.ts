@@ -6,6 +6,7 @@ import { listRuns, unfinishedRun } from "../../src/engine/journal/runs.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
+import { combinations } from "../support/cases.ts";
 import { selectHits } from "../support/crash-points.ts";
 import type { MemoryProcess } from "../support/memory-world.ts";
 import { expectRunning, expectWhole } from "../support/multi-node-assertions.ts";
@@ -53,6 +54,11 @@ async function rollBack(scene: ManyScene): Promise<void> {
 
 const traces = new Map<string, { readonly run: readonly string[]; readonly rollback: readonly string[] }>();
 
+/** Returns a scene's share of the cases. */
+function selectCases<Case>(name: string, cases: readonly Case[]): readonly Case[] {
+  return combinations(Object.keys(scenes), cases).flatMap(([scene, each]) => (scene === name ? [each] : []));
+}
+
 /** The tests of a single node cover the steps on files, so `npm test` kills only the steps on processes here. */
 function places(hits: readonly string[]): readonly number[] {
   const names = new Set<string>([...rollFailpoints, ...liveFailpoints, "run.between-pair"]);
@@ -84,7 +90,7 @@ describe("the failpoints", () => {
 
 describe.each(["roll", "outage", "deferral"] as const)("a killed %s", (name) => {
   it("resumes from any failpoint with new certificates in every process and no unnecessary member stop", async () => {
-    for (const dieAt of places(traceOf(name).run)) {
+    for (const dieAt of selectCases(name, places(traceOf(name).run))) {
       const scene = scenes[name]();
       await dies(scene, dieAt, ({ ports }) => runPlan(ports, scene.plan));
       expect([dieAt, await goOn(scene)]).toMatchObject([dieAt, { outcome: "succeeded" }]);
@@ -94,7 +100,7 @@ describe.each(["roll", "outage", "deferral"] as const)("a killed %s", (name) => 
   });
 
   it("rolls back to the original files from any failpoint", async () => {
-    for (const dieAt of places(traceOf(name).run)) {
+    for (const dieAt of selectCases(name, places(traceOf(name).run))) {
       const scene = scenes[name]();
       await dies(scene, dieAt, ({ ports }) => runPlan(ports, scene.plan));
       await rollBack(scene);
@@ -105,12 +111,12 @@ describe.each(["roll", "outage", "deferral"] as const)("a killed %s", (name) => 
 
   it("is resumed after a resume that was killed as well", async () => {
     const length = traceOf(name).run.indexOf("run.before-ended");
-    for (const [first, second] of [
+    for (const [first, second] of selectCases(name, [
       [0.35, 40],
       [0.6, 25],
       [0.75, 60],
       [0.9, 12],
-    ] as const) {
+    ] as const)) {
       const scene = scenes[name]();
       await dies(scene, Math.floor(length * first), ({ ports }) => runPlan(ports, scene.plan));
       await dies(scene, second, ({ ports }) => resumeRun(ports, undefined));
@@ -120,7 +126,7 @@ describe.each(["roll", "outage", "deferral"] as const)("a killed %s", (name) => 
   });
 
   it("completes a rollback that was killed at any failpoint when resumed", async () => {
-    for (const dieAt of places(traceOf(name).rollback)) {
+    for (const dieAt of selectCases(name, places(traceOf(name).rollback))) {
       const scene = scenes[name]();
       await runPlan(scene.many.spawn().ports, scene.plan);
       await dies(scene, dieAt, ({ ports }) => rollbackRun(ports, "last", { acceptExpired: true }));
