@@ -23,34 +23,14 @@ export const scenes = {
   kubeletMigration,
 } satisfies Record<string, CreateScene>;
 
-/** `return` is the moment before the handler returns. A kind that writes nothing has no other. */
+/** `return` is the moment before `apply` returns. A kind that writes nothing has no other. */
 export type CrashPoint = Failpoint | "return";
 
-/** The run of the scene is killed when the kind's handler first reaches the point. */
+/** The run of the scene is killed when the kind's `apply` or `setUp` first reaches the point. */
 type Crash = readonly [scene: keyof typeof scenes, at: CrashPoint];
 type Scenario = readonly [Crash, ...Crash[]];
 
 export const scenarios: Record<AnyStep["kind"], Scenario> = {
-  snapshot: [["rollingRenewal", "run.after-snapshot"]],
-  issue: [["rollingRenewal", "run.after-issue"]],
-  install: [["signedCertificate", "run.after-issue"]],
-  take: [["outdatedCopy", "return"]],
-  "back-up": [["rollingRenewal", "run.after-before-image"]],
-  archive: [["encryptedBackup", "run.after-archived"]],
-  stage: [["rollingRenewal", "file.after-first-bytes"]],
-  swap: [["rollingRenewal", "file.after-rename"]],
-  remove: [["rotationStage", "run.after-remove"]],
-  prove: [["rollingRenewal", "run.before-prove"]],
-  forget: [["signedCertificate", "pending.after-remove-record"]],
-  bounce: [["rollingRenewal", "run.after-stop"]],
-  gate: [["rollingRenewal", "run.after-gate"]],
-  ready: [["rollingRenewal", "run.before-ready"]],
-  "prove-live": [["rollingRenewal", "run.before-prove-live"]],
-  "issue-serving": [["webhookRepair", "repair.after-issue"]],
-  "edit-object": [["webhookRepair", "repair.after-policy"]],
-  "reload-backend": [["webhookRepair", "repair.after-restart"]],
-  "verify-backend": [["webhookRepair", "journal.before-append"]],
-  "approve-csr": [["csrApproval", "repair.after-approval"]],
   drain: [["plannedMove", "run.before-bounce"]],
   "update-members": [
     ["plannedMove", "member.after-update"],
@@ -67,6 +47,26 @@ export const scenarios: Record<AnyStep["kind"], Scenario> = {
     ["plannedMove", "kubelet.after-approval"],
     ["kubeletMigration", "kubelet.after-approval"],
   ],
+  snapshot: [["rollingRenewal", "run.after-snapshot"]],
+  issue: [["copyInSecret", "run.after-issue"]],
+  install: [["signedCertificate", "run.after-issue"]],
+  take: [["outdatedCopy", "return"]],
+  "back-up": [["copyInSecret", "run.after-before-image"]],
+  archive: [["encryptedBackup", "run.after-archived"]],
+  stage: [["copyInSecret", "file.after-first-bytes"]],
+  swap: [["copyInSecret", "file.after-rename"]],
+  remove: [["rotationStage", "run.after-remove"]],
+  prove: [["copyInSecret", "run.before-prove"]],
+  forget: [["signedCertificate", "pending.after-remove-record"]],
+  bounce: [["rollingRenewal", "run.after-stop"]],
+  gate: [["rollingRenewal", "run.after-gate"]],
+  ready: [["rollingRenewal", "run.before-ready"]],
+  "prove-live": [["copyInSecret", "run.before-prove-live"]],
+  "issue-serving": [["webhookRepair", "repair.after-issue"]],
+  "edit-object": [["webhookRepair", "repair.after-policy"]],
+  "reload-backend": [["webhookRepair", "repair.after-restart"]],
+  "verify-backend": [["webhookRepair", "journal.before-append"]],
+  "approve-csr": [["csrApproval", "repair.after-approval"]],
   "update-object": [["copyInSecret", "object.after-write"]],
   "restart-workload": [["copyInSecret", "workload.after-restart"]],
   "follow-keys": [["rotationStage", "object.after-write"]],

@@ -18,8 +18,7 @@ type Kind = AnyStep["kind"];
  */
 async function crash(scene: Scene, kind: Kind, at: CrashPoint): Promise<void> {
   const handler = await loadStepHandler(kind);
-  const apply = handler.apply.bind(handler);
-  const spy = vi.spyOn(handler, "apply");
+  const original = { ...handler };
   const atCrash = await new Promise((resolve, reject) => {
     let active = 0;
     const reach = async (point: CrashPoint): Promise<void> => {
@@ -29,21 +28,21 @@ async function crash(scene: Scene, kind: Kind, at: CrashPoint): Promise<void> {
       await new Promise(() => {});
     };
     const victim = scene.spawn({ onHit: reach });
-    spy.mockImplementation(async (context, steps) => {
-      active += steps.length;
-      try {
-        await apply(context, steps);
-        await reach("return");
-      } finally {
-        active -= steps.length;
-      }
-    });
+    const track = async (work: () => Promise<void>): Promise<void> => {
+      active += 1;
+      await work().finally(() => (active -= 1));
+    };
+    vi.spyOn(handler, "apply").mockImplementation((context, steps) =>
+      track(() => original.apply(context, steps).then(() => reach("return"))),
+    );
+    const { setUp } = original;
+    if (setUp) vi.spyOn(handler, "setUp").mockImplementation((context) => track(() => setUp(context)));
     runPlan(victim.ports, scene.plan, scene.options).then(
       ({ outcome, error }) =>
         reject(new Error(`the run ended (${outcome}) before ${kind} reached ${at}`, { cause: error })),
       reject,
     );
-  }).finally(() => spy.mockRestore());
+  }).finally(() => vi.restoreAllMocks());
   await setImmediate();
   expect(scene.snapshot(), "the killed process has changed the cluster").toEqual(atCrash);
   scene.advance?.(5000);

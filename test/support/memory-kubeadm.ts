@@ -39,6 +39,8 @@ export class MemoryKubeadm {
   readonly api = new MemoryApi();
   /** Whether etcd has been without a quorum at any time. */
   hasLostQuorum = false;
+  /** The peer addresses that a running member has connected to, although no node has them. Another machine might. */
+  readonly strayPeers = new Set<string>();
   private readonly kubelets = new Map<string, MemoryKubelet>();
 
   /** Starts the cluster on its old addresses, and then gives the nodes the addresses of the image. */
@@ -63,6 +65,7 @@ export class MemoryKubeadm {
     }
     many.onAdvance = () => {
       this.hasLostQuorum ||= !many.hasQuorum();
+      this.recordStrayPeers();
       if (this.isApiUp()) for (const kubelet of this.kubelets.values()) kubelet.sync();
     };
     many.advance(0);
@@ -134,6 +137,15 @@ export class MemoryKubeadm {
       ...this.api.listStalePods().map((pod) => `${pod} needs a restart`),
       ...this.many.temporaries(),
     ];
+  }
+
+  private recordStrayPeers(): void {
+    const lives = [...this.many.lives.values()];
+    const peers = lives.flatMap(({ peerUrls }) => peerUrls.map((url) => new URL(url)));
+    for (const { host, hostname } of peers) {
+      if (lives.some(({ addresses }) => addresses.includes(hostname))) continue;
+      if (lives.some((live) => !live.redirects.has(host) && live.isUp("etcd"))) this.strayPeers.add(host);
+    }
   }
 
   private isApiUp(): boolean {

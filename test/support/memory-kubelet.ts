@@ -6,7 +6,7 @@ import { csrRef } from "../../src/core/plan/repair/csr-state.ts";
 import { certificatePem, keyPem, type LabPair, signLeaf } from "../../src/lab/lab-issuer.ts";
 import { makeCsr, makeNode } from "./kubelet-csrs.ts";
 import { coreRef, type MemoryApi } from "./memory-api.ts";
-import { firstCertificate } from "./memory-live.ts";
+import { firstCertificate, parseOnce } from "./memory-live.ts";
 import type { ManyWorld } from "./multi-node-simulator.ts";
 import { newKey, paths } from "./tiny-cluster.ts";
 
@@ -53,8 +53,7 @@ export class MemoryKubelet {
     const file = this.many.world(this.node).files.get(kubeletFiles.serving);
     const address = this.api.nodeAddress(this.node);
     return (
-      file !== undefined &&
-      subjectAltNames(firstCertificate(file.bytes)).some(({ value }) => value === address)
+      file !== undefined && subjectAltNames(parseOnce(file.bytes)).some(({ value }) => value === address)
     );
   }
 

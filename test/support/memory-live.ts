@@ -61,6 +61,8 @@ interface Life {
   /** The time since which the files differ from the loaded ones, or null if they do not. */
   differsSince: number | null;
   endsAt: number | null;
+  /** Read from the manifest when it is first needed. */
+  peerListener?: string;
 }
 
 interface Component {
@@ -165,13 +167,16 @@ export class MemoryLive {
 
   /** Returns the `HOST:PORT` on which etcd accepts peers, or null if it is not running or has no manifest. */
   peerListener(): string | null {
-    return /--listen-peer-urls=https:\/\/(\S+)/.exec(this.readSettings("etcd"))?.[1] ?? null;
+    const life = this.running(this.component("etcd"));
+    if (life === undefined) return null;
+    life.peerListener ??= /--listen-peer-urls=https:\/\/(\S+)/.exec(this.readSettings("etcd"))?.[1] ?? "";
+    return life.peerListener || null;
   }
 
   /** Checks whether this node's etcd member reaches another one at its stored peer URL. */
   reachesPeer(other: MemoryLive): boolean {
     return other.peerUrls.some((url) => {
-      const { host } = new URL(url);
+      const host = url.slice("https://".length);
       return (this.redirects.get(host) ?? host) === other.peerListener();
     });
   }
@@ -572,8 +577,8 @@ export class MemoryLive {
 
 const parsed = new WeakMap<Uint8Array, Certificate>();
 
-/** Every health check of a process that reloads reads all its files. */
-function parseOnce(bytes: Uint8Array): Certificate {
+/** Returns the first certificate of a stored file, which simulated processes read at every poll. */
+export function parseOnce(bytes: Uint8Array): Certificate {
   if (!parsed.has(bytes)) parsed.set(bytes, firstCertificate(bytes));
   return parsed.get(bytes)!;
 }

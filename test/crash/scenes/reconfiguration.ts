@@ -38,6 +38,7 @@ function defineMove(addresses: "both" | "left", moved: readonly string[]): Creat
     for (const node of all)
       api.startPod({ kind: "daemonset", namespace: "kube-system", name: "kube-proxy" }, node, proxyConfig);
     const scene = kubeadmScene(cluster, plan, () => {
+      expectContained(cluster, moved);
       expect(all.flatMap((node) => many.live(node).peerUrls)).toEqual(
         wanted.map((host) => `https://${host}:2380`),
       );
@@ -51,8 +52,16 @@ function defineMove(addresses: "both" | "left", moved: readonly string[]): Creat
   };
 }
 
+/** If all nodes have moved, they may be clones whose originals still run on the old addresses. */
+function expectContained({ many, strayPeers }: MemoryKubeadm, moved: readonly string[]): void {
+  many.advance(0);
+  if (moved.length === all.length) expect([...strayPeers]).toEqual([]);
+}
+
 /** A rollback cannot return a lost address. The control plane must work again as soon as the operator does that. */
-function expectRecoverable({ many, hasLostQuorum }: MemoryKubeadm, moved: readonly string[]): void {
+function expectRecoverable(cluster: MemoryKubeadm, moved: readonly string[]): void {
+  const { many, hasLostQuorum } = cluster;
+  expectContained(cluster, moved);
   expect(hasLostQuorum).toBe(moved.length > 1);
   for (const node of moved) many.live(node).addresses = [oldAddress(node)];
   many.advance(5000);
