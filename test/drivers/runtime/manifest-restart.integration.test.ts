@@ -107,7 +107,7 @@ esac
   };
   async function until(holds: () => boolean): Promise<void> {
     for (const since = performance.now(); !holds(); await sleep(10)) {
-      if (performance.now() - since > 15_000) throw new Error(`still not, at "${word()}"`);
+      if (performance.now() - since > 120_000) throw new Error(`still not, at "${word()}"`);
     }
   }
 
@@ -188,10 +188,10 @@ esac
       ]);
       // Simulates the kubelet stopping the pod. Another cluster's process with the same name must be ignored.
       const kubelet = until(() => !existsSync(manifest)).then(() => ours.kill("SIGKILL"));
-      const since = performance.now();
-      await restartByMovingManifest({ ...bare, kubeletTimeoutSeconds: 15 } as ManifestRestartOptions);
+      // A script that waits for the kubelet's whole time reaches its own limit first, and fails.
+      await restartByMovingManifest({ ...bare, kubeletTimeoutSeconds: 3600, timeoutSeconds: 120 } as ManifestRestartOptions);
       await kubelet;
-      expect([word(), performance.now() - since < 14_000, other.signalCode]).toEqual(["done", true, null]);
+      expect([word(), other.signalCode]).toEqual(["done", null]);
     } finally {
       for (const child of [ours, other]) child.kill("SIGKILL");
     }
