@@ -49,7 +49,14 @@ async function planning(validitySeconds: number): Promise<number> {
 }
 
 it("uses a shorter timeout for a process whose certificates have all expired", async () => {
-  setDeadlines({ min: neverMs, localClock: 50, handshake: 50, apiOptional: 50, apiReady: 50, apiRequest: 50 });
+  setDeadlines({
+    min: neverMs,
+    localClock: 50,
+    handshake: 50,
+    apiOptional: 50,
+    apiReady: 50,
+    apiRequest: 50,
+  });
   setDeadlines({ probe: 200, expiredProbe: neverMs });
   expect(await planning(300 * 86_400)).toBeGreaterThan(0);
   setDeadlines({ probe: neverMs, expiredProbe: 200 });

@@ -37,8 +37,15 @@ it("a rollback reports that a stale volume has prevented the restart of kube-pro
     ...ports.store,
     // Any other file stands for outdated content.
     read: (address, options) =>
-      ports.store.read(address.path.includes("~configmap/") ? { ...address, path: "/etc/kubernetes/pki/ca.crt" } : address, options),
+      ports.store.read(
+        address.path.includes("~configmap/") ? { ...address, path: "/etc/kubernetes/pki/ca.crt" } : address,
+        options,
+      ),
   };
-  expect(await rollbackRun({ ...ports, store }, "last", { acceptExpired: true })).toMatchObject({ outcome: "rolled-back" });
-  expect(events).toContainEqual(expect.objectContaining({ type: "reconfigured", what: "stale-proxy", name: "m1" }));
+  expect(await rollbackRun({ ...ports, store }, "last", { acceptExpired: true })).toMatchObject({
+    outcome: "rolled-back",
+  });
+  expect(events).toContainEqual(
+    expect.objectContaining({ type: "reconfigured", what: "stale-proxy", name: "m1" }),
+  );
 });

@@ -189,7 +189,11 @@ esac
       // Simulates the kubelet stopping the pod. Another cluster's process with the same name must be ignored.
       const kubelet = until(() => !existsSync(manifest)).then(() => ours.kill("SIGKILL"));
       // A script that waits for the kubelet's whole time reaches its own limit first, and fails.
-      await restartByMovingManifest({ ...bare, kubeletTimeoutSeconds: 3600, timeoutSeconds: 120 } as ManifestRestartOptions);
+      await restartByMovingManifest({
+        ...bare,
+        kubeletTimeoutSeconds: 3600,
+        timeoutSeconds: 120,
+      } as ManifestRestartOptions);
       await kubelet;
       expect([word(), other.signalCode]).toEqual(["done", null]);
     } finally {
