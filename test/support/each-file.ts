@@ -11,10 +11,10 @@ import { failOnSpawnErrors } from "./spawn-failures.ts";
 
 // Reset the directory, because an earlier test file may have called `useDisk`.
 process.env["TMPDIR"] = process.env["PERENNIAL_TEST_FOLDER"];
-// A busy machine must not make a server seem silent. Labs without a quorum wait for etcd's whole deadline, so that one stays.
-// Real clusters are tested with the real deadlines.
+// A busy machine must not make a server seem silent. Two deadlines stay, because many tests wait for them to expire: labs lose
+// their quorum, and the fixtures name API servers that do not exist. Real clusters are tested with the real deadlines.
 if (!expect.getState().testPath?.includes("/test/e2e/"))
-  process.env["PERENNIAL_DEADLINES"] = "min=10000,etcdRequest=5000";
+  process.env["PERENNIAL_DEADLINES"] = "min=10000,etcdRequest=5000,peerClock=2000";
 addFetchedProgramsToPath();
 failOnSpawnErrors();
 useStock(join(tmpdir(), "keys"));

@@ -1,13 +1,14 @@
 // Reading another machine's clock over HTTP, and finding the newest file in a directory.
 import { mkdirSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it, beforeEach } from "vitest";
 import { findNewestChangeUnder } from "../../../src/drivers/discovery/files/newest-change.ts";
 import { fetchPeerTime } from "../../../src/drivers/network/peer-clock.ts";
 import { neverMs, setDeadlines } from "../../support/deadlines.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { closeServers, http, silent } from "../../support/tls-server.ts";
 
+beforeEach(() => setDeadlines({ peerClock: 60_000 }));
 afterAll(closeServers);
 
 const urlOf = ({ host, port }: { readonly host: string; readonly port: number }): string =>
