@@ -6,15 +6,18 @@ import fc from "fast-check";
 import { expect } from "vitest";
 import { addFetchedProgramsToPath } from "../../scripts/programs.mjs";
 import { isReason } from "../../src/core/model/reason.ts";
+import { blockFixtureHosts } from "./fixture-hosts.cjs";
 import { useStock } from "./quick-keys.cjs";
 import { failOnSpawnErrors } from "./spawn-failures.ts";
 
 // Reset the directory, because an earlier test file may have called `useDisk`.
 process.env["TMPDIR"] = process.env["PERENNIAL_TEST_FOLDER"];
-// A busy machine must not make a server seem silent. Two deadlines stay, because many tests wait for them to expire: labs lose
-// their quorum, and the fixtures name API servers that do not exist. Real clusters are tested with the real deadlines.
-if (!expect.getState().testPath?.includes("/test/e2e/"))
-  process.env["PERENNIAL_DEADLINES"] = "min=10000,etcdRequest=5000,peerClock=2000";
+// A busy machine must not make a server seem silent. etcd's deadline stays, because many labs lose their quorum and wait for it.
+// Real clusters are tested with the real deadlines.
+if (!expect.getState().testPath?.includes("/test/e2e/")) {
+  process.env["PERENNIAL_DEADLINES"] = "min=10000,etcdRequest=5000";
+  blockFixtureHosts();
+}
 addFetchedProgramsToPath();
 failOnSpawnErrors();
 useStock(join(tmpdir(), "keys"));

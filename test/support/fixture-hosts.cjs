@@ -1,0 +1,41 @@
+// Keeps tests from contacting the hosts that fixtures name. On a developer's network, another machine may have such an address.
+"use strict";
+const { Socket } = require("node:net");
+const { networkInterfaces } = require("node:os");
+
+/** The ranges of RFC 5737, RFC 3849 and RFC 1918, and example domains. Labs use none of them. */
+const fixtureHost =
+  /^(?:192\.0\.2|198\.51\.100|203\.0\.113|10|172\.(?:1[6-9]|2\d|3[01])|192\.168)\.[\d.]+$|^2001:db8:|(?:^|\.)example(?:\.\w+)?$/;
+
+const connect = Reflect.get(Socket.prototype, "connect");
+
+/** @param {string} host */
+function isOtherMachine(host) {
+  return (
+    fixtureHost.test(host) &&
+    !Object.values(networkInterfaces())
+      .flat()
+      .some((one) => one?.address === host)
+  );
+}
+
+/** Makes every TCP connection of this process to such a host fail, as it does on a machine without a route to it. */
+function blockFixtureHosts() {
+  Socket.prototype.connect = function (...args) {
+    // `net.connect` passes its arguments as an array.
+    const [options] = args.flat();
+    const { host = "", port, path, lookup } = options;
+    if (path || lookup || !isOtherMachine(host)) return connect.apply(this, args);
+    const error = Object.assign(new Error(`connect ENETUNREACH ${host}:${port} (blocked in tests)`), {
+      code: "ENETUNREACH",
+    });
+    // A failed lookup ends the attempt before any packet is sent.
+    return connect.call(this, {
+      port,
+      host: "blocked.invalid",
+      lookup: (_name, _options, done) => setImmediate(done, error),
+    });
+  };
+}
+
+module.exports = { blockFixtureHosts };
