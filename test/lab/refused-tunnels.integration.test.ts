@@ -37,7 +37,7 @@ describe.sequential("a healthy cluster whose SSH servers refuse forwarding", nee
   beforeAll(async () => {
     expect(await lab.up("--pace", "1")).toMatchObject({ code: 0, err: "" });
     defaults = readFileSync(lab.path("m1", "etc/ssh/sshd_config"), "utf8");
-    expect(await lab.perennial("plan", "apiserver", "--out", plan)).toMatchObject({ code: 0 });
+    expect(await lab.perennial("plan", "--all", "--out", plan)).toMatchObject({ code: 0 });
     await configure("AllowTcpForwarding no", "DisableForwarding yes");
   });
   afterAll(() => lab.down());
