@@ -33,7 +33,7 @@ function blockFixtureHosts() {
     return connect.call(this, {
       port,
       host: "blocked.invalid",
-      lookup: (_name, _options, done) => setImmediate(done, error),
+      lookup: (_name, _options, done) => setImmediate(() => done(error)),
     });
   };
 }
