@@ -20,7 +20,7 @@ const release = [
   "test/{crash,release}/**/*.test.ts",
   "test/compatibility/operations.integration.test.ts",
   "test/lab/{faults,member-faults,one-host,rotate}.integration.test.ts",
-  "test/cli/{next-step,reissue-secret}{,.integration}.test.ts",
+  "test/cli/{next-step,reissue-secret}.integration.test.ts",
 ];
 
 /** Checks whether the command line names a tier that runs only on request: with `--project NAME`, or a path in test/NAME. */

@@ -11,7 +11,6 @@ import { nextStep } from "../../src/core/plan/next-step/next-step.ts";
 import { diagnoseEn } from "../../src/report/catalog/diagnose/en.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { type NextStepJson, nextStepToJson } from "../../src/report/text/checks/next-step-text.ts";
-import { sampleSize } from "../support/cases.ts";
 import { catalogPattern, regex } from "../support/catalog-patterns.ts";
 import { runCli } from "../support/cli.ts";
 import {
@@ -106,7 +105,7 @@ function damageOf(nodes: readonly Node[]): fc.Arbitrary<Damage> {
 }
 
 const seed = Number(process.env["PERENNIAL_TEST_SEED"] ?? 29);
-const numRuns = Number(process.env["PERENNIAL_TEST_RUNS"] ?? (isExhaustive ? 50 : sampleSize(8)));
+const numRuns = Number(process.env["PERENNIAL_TEST_RUNS"] ?? (isExhaustive ? 50 : 8));
 const maxCommands = 3;
 
 describe("following the next step", () => {

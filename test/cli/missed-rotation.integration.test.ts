@@ -55,7 +55,7 @@ it("reports a worker that missed only the end, and advises its repair", async ()
   copyFileSync(file("m1", "ca.crt"), file("w1", "ca.crt"));
   // kubelet.conf still embeds the old CA.
   expect((await cli("check", "-o", "json")).out).toContain("old-authority-trusted");
-}, 60_000);
+});
 
 it.each(["w1", "m3"])(
   "advises the open rotation for %s, and after its end a copy of the new CA and a renewal",
@@ -74,5 +74,4 @@ it.each(["w1", "m3"])(
       /wrong-issuer|authority-differs|old-authority/,
     );
   },
-  60_000,
 );
