@@ -2,7 +2,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { covering, sampleSize } from "../support/cases.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { type Case, faults, formatCase, generateCase, listStrikes, parseCase } from "./generate.ts";
@@ -12,7 +11,7 @@ import { check } from "./operator/answers.ts";
 import { openTreeTerminal } from "./operator/terminal.ts";
 import { copyHealthyTree, layouts } from "./trees.ts";
 
-const seedCount = sampleSize(130);
+const seedCount = 130;
 
 /** Combinations that have shown a fault in the product, and that are too rare for the seeds to cover. */
 const formerViolations = [
@@ -111,7 +110,7 @@ describe("following the next step", needs("openssl"), () => {
   });
 
   const seeded = Array.from({ length: seedCount }, (_, index) => generateCase(index + 1));
-  const cases = [...covering(formerViolations.map(parseCase), ({ layout }) => [layout.name]), ...seeded];
+  const cases = [...formerViolations.map(parseCase), ...seeded];
   it.each(cases.map((chosen) => [formatCase(chosen), chosen] as const))("handles %s", async (_, chosen) => {
     await expectNoViolation(chosen, false);
   });
