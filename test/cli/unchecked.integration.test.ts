@@ -1,7 +1,5 @@
 // Advice that depends on the working directory of the process.
 import { spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { builtCli } from "../support/cli.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
@@ -13,7 +11,7 @@ describe("a control-plane node without a cluster file", () => {
     const next = () =>
       /^Next: .*/m.exec(spawnSync(process.execPath, args, { cwd, encoding: "utf8" }).stdout)?.[0];
     expect(next()).toMatch(/^Next: perennial init .*; then perennial renew -f cluster.yaml$/);
-    writeFileSync(join(cwd, "cluster.yaml"), "");
+    expect(spawnSync(process.execPath, args.toSpliced(1, 0, "init"), { cwd }).status).toBe(0);
     expect(next()).toBe("Next: perennial renew -f cluster.yaml");
   });
 });
