@@ -1,17 +1,11 @@
 // `npm test` covers each value of a table, and CI each combination.
 import { expect, it } from "vitest";
-import { combinations, covering, sampleSize } from "./cases.ts";
+import { combinations, sampleSize } from "./cases.ts";
 
 it("pairs each value once, or with every other", () => {
   expect(combinations([1, 2, 3], ["a", "b"], false).join(" ")).toBe("1,a 2,b 3,a");
   expect(combinations([1, 2], ["a", "b", "c"], false).join(" ")).toBe("1,a 1,c 2,b");
   expect(combinations([1, 2], ["a", "b"], true).join(" ")).toBe("1,a 1,b 2,a 2,b");
-});
-
-it("keeps the cases that add a value, or all", () => {
-  const cases = ["a 1", "b 2", "a 2", "a 3"];
-  expect(covering(cases, (each) => each.split(" "), false)).toEqual(["a 1", "b 2", "a 3"]);
-  expect(covering(cases, (each) => each.split(" "), true)).toEqual(cases);
 });
 
 it("tries at least one seed, or all", () => {

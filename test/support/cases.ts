@@ -15,20 +15,6 @@ export function combinations<A, B>(
   );
 }
 
-/** Returns all cases, or those that have a value that no earlier case has. For tables that are not a product of two lists. */
-export function covering<Case>(
-  cases: readonly Case[],
-  valuesOf: (each: Case) => readonly unknown[],
-  isAll = hasAllCases,
-): Case[] {
-  const seen = new Set<unknown>();
-  return cases.filter((each) => {
-    const { size } = seen;
-    for (const value of valuesOf(each)) seen.add(value);
-    return isAll || seen.size > size;
-  });
-}
-
 /** Returns the number of seeds or random inputs to try: all, or the first tenth. */
 export function sampleSize(all: number, isAll = hasAllCases): number {
   return isAll ? all : Math.ceil(all / 10);

@@ -111,7 +111,7 @@ export function describeClient(shared: SharedApiServer): void {
       const stream = await made.kube.connect({ namespace, name: "web", port }, AbortSignal.timeout(60_000));
       stream.write("hello");
       expect(String((await once(stream, "data"))[0])).toBe("hello");
-      expect(paths).toEqual([`/portForward/default/web?port=${port}`]);
+      expect(paths).toEqual([`/portForward/${namespace}/web?port=${port}`]);
       stream.destroy();
       inner.close();
     });

@@ -110,7 +110,7 @@ has_no_chain() {
 }
 
 prove_rotation() {
-  local modulus servers="HOST:6443/api 127.0.0.1:10257/metrics"
+  local modulus verifiers="HOST:6443/api 127.0.0.1:10257/metrics"
   modulus=$(openssl rsa -noout -modulus -in "$(marked m1 "$(key_path "$1").key")" | cut -d= -f2)
   check "$1: the key is new" key_is_replaced "$1"
   check "$1: no file of a node or of a pod's volume contains the old key" each "$NODES" files_lack_key "$modulus"
@@ -121,7 +121,7 @@ prove_rotation() {
       check "ca: the cross-signed certificate is gone" retry 70 each "$CONTROL" has_no_chain apiserver.crt 6443
       issue_probes ca /O=system:masters/CN=admin
       check "ca: API servers, controller-managers and schedulers reject an old administrator" \
-        each "$CONTROL" rejects_old_probe "$servers 127.0.0.1:10259/metrics"
+        each "$CONTROL" rejects_old_probe "$verifiers 127.0.0.1:10259/metrics"
       check "ca: kubelets reject an old administrator" each "$NODES" rejects_old_probe HOST:10250/pods
       check "ca: kubelets have started since kubelet.conf changed" each "$NODES" kubelet_is_newer_than_kubeconfig
       check "ca: running in-cluster clients do not trust the old key" each "client legacy" client_lacks_key "$modulus"
@@ -136,7 +136,7 @@ prove_rotation() {
       check "front-proxy-ca: the cross-signed certificate is gone" each "$CONTROL" has_no_chain front-proxy-client.crt
       issue_probes front-proxy-ca /CN=front-proxy-client
       check "front-proxy-ca: API servers, controller-managers and the aggregated API reject an old proxy" \
-        each "$CONTROL" rejects_old_probe "$servers 10.96.0.20:443/apis/rig.example/v1" 'X-Remote-User: admin\r\nX-Remote-Group: system:masters\r\n'
+        each "$CONTROL" rejects_old_probe "$verifiers 10.96.0.20:443/apis/rig.example/v1" 'X-Remote-User: admin\r\nX-Remote-Group: system:masters\r\n'
       ;;
     sa)
       check "sa: every API server rejects an old token" each "$CONTROL" rejects_old_token
