@@ -190,7 +190,7 @@ describe("MicroK8s files that refresh-certs does not renew", needs("openssl"), (
   });
 });
 
-describe("a Talos node without /system/secrets", () => {
+describe("a Talos node without /system/secrets", needs("root"), () => {
   async function talos(clientValidity = {}): Promise<string> {
     const ca = await newAuthority();
     const client = await newLeaf(ca, {

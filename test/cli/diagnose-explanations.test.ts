@@ -8,6 +8,7 @@ import { controlPlane, findingsOf, pki } from "../support/control-plane.ts";
 import { diagnosed } from "../support/diagnosis.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { expired, issueCertificatePem, k3sTls, selfSignedChainPem, treeOf } from "../support/owned-node.ts";
+import { needs } from "../support/prerequisites.ts";
 import { localShell, typeAdvice } from "../support/type-advice.ts";
 
 const diagnosing = (root: string, line: string) => () =>
@@ -147,17 +148,21 @@ describe("on a read-only distribution", () => {
     expect(await proceduresOf(root)).toEqual([`kops rolling-update cluster${options} --force --yes`]);
   });
 
-  it("a MicroK8s kubelet with an old address is this node's, and the snap's link is no problem", async () => {
-    const sans = [{ kind: "ip", value: "192.0.2.11" }] as const;
-    const root = treeOf({ "var/snap/microk8s/7/certs/kubelet.crt": await issueCertificatePem({ sans }) });
-    symlinkSync("7", join(root, "var/snap/microk8s/current"));
-    expect(await problemsOf(root)).toEqual([]);
-    const line =
-      'Get "https://192.0.2.77:10250/containerLogs/a/b/c": x509: certificate is valid for 192.0.2.11, not 192.0.2.77';
-    expect((await diagnosed(root, line)).diagnoses[0]).toMatchObject({
-      cause: "wrong-name",
-      certainty: "confirmed",
-      certificates: [{ path: "/var/snap/microk8s/current/certs/kubelet.crt" }],
-    });
-  });
+  it(
+    "a MicroK8s kubelet with an old address is this node's, and the snap's link is no problem",
+    needs("root"),
+    async () => {
+      const sans = [{ kind: "ip", value: "192.0.2.11" }] as const;
+      const root = treeOf({ "var/snap/microk8s/7/certs/kubelet.crt": await issueCertificatePem({ sans }) });
+      symlinkSync("7", join(root, "var/snap/microk8s/current"));
+      expect(await problemsOf(root)).toEqual([]);
+      const line =
+        'Get "https://192.0.2.77:10250/containerLogs/a/b/c": x509: certificate is valid for 192.0.2.11, not 192.0.2.77';
+      expect((await diagnosed(root, line)).diagnoses[0]).toMatchObject({
+        cause: "wrong-name",
+        certainty: "confirmed",
+        certificates: [{ path: "/var/snap/microk8s/current/certs/kubelet.crt" }],
+      });
+    },
+  );
 });

@@ -10,6 +10,7 @@ import { certificatePem, keyPem, makeAuthority } from "../../../src/lab/lab-issu
 import { choice, nodeAt } from "../../support/control-plane.ts";
 import { etcdUnitHost, masterWithout } from "../../support/external-etcd.ts";
 import { fixture } from "../../support/fixtures.ts";
+import { needs } from "../../support/prerequisites.ts";
 import { gatherLive } from "../../support/snapshots.ts";
 
 /** No certificate has expired or is due. */
@@ -187,7 +188,7 @@ describe("a unit whose etcd configuration cannot be determined", () => {
     ],
   ];
 
-  it.each(reasons)("is reported without guessing: %s", async (_, spoil, reason) => {
+  it.each(reasons)("is reported without guessing: %s", needs("root"), async (_, spoil, reason) => {
     const root = etcdUnitHost("m1", "flags");
     spoil(root);
     const result = await checkOf(root);
