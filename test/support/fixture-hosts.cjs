@@ -1,5 +1,6 @@
 // Keeps tests from contacting the hosts that fixtures name. On a developer's network, another machine may have such an address.
 "use strict";
+const { existsSync, readFileSync } = require("node:fs");
 const { Socket } = require("node:net");
 const { networkInterfaces } = require("node:os");
 
@@ -11,12 +12,14 @@ const connect = Reflect.get(Socket.prototype, "connect");
 
 /** @param {string} host */
 function isOtherMachine(host) {
-  return (
-    fixtureHost.test(host) &&
-    !Object.values(networkInterfaces())
-      .flat()
-      .some((one) => one?.address === host)
+  if (!fixtureHost.test(host)) return false;
+  const addresses = Object.values(networkInterfaces()).flatMap((all = []) =>
+    all.map(({ address }) => address),
   );
+  // A test machine can map a fixture's name to loopback.
+  const hosts = existsSync("/etc/hosts") ? readFileSync("/etc/hosts", "utf8") : "";
+  const names = (hosts.match(/^127\..*/gm) ?? []).flatMap((line) => line.split(/\s+/));
+  return ![...addresses, ...names].includes(host);
 }
 
 /** Makes every TCP connection of this process to such a host fail, as it does on a machine without a route to it. */
