@@ -151,7 +151,8 @@ const invocationScenes: Scenes = {
   "error not-a-node: perennial init": () => ({
     ask: plain("check", "--root", freshFolder()),
     fill: { NAME: "m$((n += 1))", ADDRESS: "127.0.0.$n" },
-    shell: shellInDirectory(),
+    // Without --root, init would inspect the processes of this machine, and record a kubelet in its state directory.
+    shell: (command) => shellInDirectory()(`${command} --root ${freshFolder()}`),
     shows: "cluster.yaml",
   }),
   "error input-unreadable: ls": (root) => ({
