@@ -50,7 +50,8 @@ describe("a node with another address", needs("lab-hosts"), () => {
       "192.0.2.111",
     );
     const { out } = await runOn(node);
-    const [, args = ""] = /Next: perennial renew (--ca .* --no-probe).*change-address/.exec(out) ?? [];
+    const [, args = ""] =
+      /change the addresses: perennial renew (--ca .* --no-probe).*change-address/.exec(out) ?? [];
     expect(args, out).not.toBe("");
     const planned = await runOn(node, "plan", ...args.split(" "));
     expect(planned.out, planned.err).toContain("sha256:");
