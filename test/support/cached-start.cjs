@@ -10,7 +10,7 @@ const { useStock } = require("./quick-keys.cjs");
 blockFixtureHosts();
 useStock(path.join(__dirname, "../keys"));
 // The deadlines of each-file.ts, for the shells, daemons and labs that start commands with an environment of their own.
-process.env["PERENNIAL_DEADLINES"] ??= "min=10000,etcdRequest=5000";
+process.env["PERENNIAL_DEADLINES"] ??= "min=10000,etcdRequest=5000,expiredProbe=500,remoteExpiredProbe=1500";
 
 const filename = path.join(__dirname, "perennial.cjs");
 const cache = path.join(__dirname, "perennial.cache");
