@@ -77,7 +77,9 @@ it("scans, plans, runs and rolls back, and reads a changed cluster file again", 
   const source = openClusterDirectory(folder, []);
   const [cluster] = await source.list();
   if (cluster === undefined) throw new Error("no cluster");
-  const tool = { program: process.execPath, args: [builtCli()] };
+  // The daemon's runs would otherwise be stored in this machine's state directory.
+  const script = 'case $3 in apply | rollback) exec "$@" --state-dir "$0" ;; esac; exec "$@"';
+  const tool = { program: "/bin/sh", args: ["-c", script, freshFolder(), process.execPath, builtCli()] };
   const commands = realCommands({ tool, stateDirectory: join(folder, "state") });
 
   const scanned = await commands.scan(cluster, signal);
