@@ -197,6 +197,7 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
   );
 
   it("names a NOSPACE alarm and a learner in the gate, with how to clear them", long, async () => {
+    await lab.untilWell();
     const before = lab.files(scheduler);
     const plan = await lab.hurriedPlan({ gate: 3 }, "scheduler.conf");
     const added = lab.etcd(
