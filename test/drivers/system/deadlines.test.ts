@@ -20,5 +20,5 @@ it.each(["prob=1", "probe=1s", "probe", "toString=1"])("rejects %s", (text) => {
 });
 
 it("is lengthened in tests", () => {
-  expect(getDeadlineMs("expiredProbe")).toBe(10_000);
+  expect(getDeadlineMs("probe")).toBe(10_000);
 });
