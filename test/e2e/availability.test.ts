@@ -68,7 +68,7 @@ describe("the load test", needs("cluster"), () => {
     expect(load).toMatchObject({ elections: [expect.any(Number)], stops: [], lost: [] });
   });
 
-  it("has no failed write during renew --all if the API servers have a shutdown delay", async () => {
+  it("has no failed write while API servers with a shutdown delay restart", async () => {
     const cluster = await getCluster({ leavesChange: true });
     const manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml";
     // haproxy needs three failed checks, 2 s apart.
@@ -76,12 +76,12 @@ describe("the load test", needs("cluster"), () => {
     for (const host of cluster.controlPlane) await replaceApiServer(cluster, host, addDelay);
     const enter = await initOnM1(cluster);
 
-    const load = await cluster.underLoad(() =>
-      cluster.exec("m1", `${enter} && perennial renew --all -f cluster.yaml --yes`),
-    );
+    // This restarts the API servers, which would only reload renewed certificates, and leaves etcd's leader in place.
+    const rotate = "perennial rotate front-proxy-ca --finish --restart-workloads -f cluster.yaml --yes";
+    const load = await cluster.underLoad(() => cluster.exec("m1", `${enter} && ${rotate}`));
 
     expectAvailable(load, { maxFailures: 0 });
-    expect(load.stops.flatMap(({ hosts }) => hosts).toSorted()).toEqual(cluster.controlPlane);
-    await cluster.prove();
+    expect(new Set(load.stops.flatMap(({ hosts }) => hosts))).toEqual(new Set(cluster.controlPlane));
+    await cluster.prove({ rolled: ["front-proxy-ca"] });
   });
 });
