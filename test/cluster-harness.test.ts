@@ -87,8 +87,8 @@ describe("the recorded results", () => {
       removed: result("passed", "old"),
     };
     const merged = mergeResults(earlier, { kept: null, rerun: result("passed", "new"), added: null });
-    expect(describeCases(merged, "en")).toBe("1/3 passed (`old`); 1/3 passed (`new`); 1/3 not run");
-    expect(describeCases({ added: null }, "en")).toBe("not run");
+    expect(describeCases(merged)).toBe("1/3 passed (`old`); 1/3 passed (`new`); 1/3 not run");
+    expect(describeCases({ added: null })).toBe("not run");
   });
 
   it("name the last commit that changed the code, and none while the code has uncommitted changes", () => {
@@ -110,7 +110,7 @@ describe("the recorded results", () => {
   it("do not hide a failure behind repetitions on the same commit", () => {
     const passed = { one: result("passed", "a") };
     const repeated = mergeResults(mergeResults({ one: result("failed", "a") }, passed), passed);
-    expect(describeCases(repeated, "en")).toBe("1/1 **flaky** (`a`)");
+    expect(describeCases(repeated)).toBe("1/1 **flaky** (`a`)");
   });
 });
 

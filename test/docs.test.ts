@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { describe, expect, it } from "vitest";
+import { compatibilityBlocks } from "../scripts/reference/compatibility-blocks.ts";
 import { referencePages } from "../scripts/reference/pages.ts";
 import { exitCodes } from "../src/cli/exit-codes.ts";
 import { createTestProgram, listCommands, parseCommand } from "./support/parse-command.ts";
@@ -294,7 +295,7 @@ describe("the documents", () => {
   });
 
   it("describe each scenario that has a result", () => {
-    const [results = "", descriptions = ""] = read("docs/compatibility.md").split("## Scenarios");
+    const [results = "", descriptions = ""] = read("docs/development/e2e-results.md").split("## Scenarios");
     const scenarios = results.match(/(?<=^\| )`[\w-]+`/gm) ?? [];
     expect(scenarios.length).toBeGreaterThan(0);
     expect(scenarios.filter((name) => !descriptions.includes(name))).toEqual([]);
@@ -333,6 +334,31 @@ describe("the documents", () => {
     );
     expect(empty).toEqual([]);
     expect(read("docs/quickstart.md")).toMatch(/^<!-- session: check -->\n```console\n\$ /m);
+  });
+});
+
+describe("the compatibility table", () => {
+  const passed = { status: "passed", commit: "a", seconds: 1 } as const;
+
+  it.each([
+    [passed, "Works"],
+    [null, "Partly tested (1/2)"],
+    [{ ...passed, status: "failed" }, "**Failing** (1/2)"],
+    [{ ...passed, status: "flaky" }, "**Failing** (1/2)"],
+  ] as const)("shows a passed case and %j as %s", (other, cell) => {
+    const { features } = compatibilityBlocks("en", { "addresses 1.34": { passed, other } });
+    expect(features).toContain(`(guides/addresses.md) | ${cell} | Not tested |`);
+  });
+
+  it("counts a scenario without results as not run", () => {
+    const { features } = compatibilityBlocks("en", { "karmada 1.34": { passed } });
+    expect(features).toContain("(distributions/hosted.md) | Partly tested (1/2) |");
+  });
+
+  it("counts a case that only another platform has recorded as not run", () => {
+    const results = { "tkestack 1.34": { passed, other: passed }, "tkestack 1.20": { passed } };
+    const { features } = compatibilityBlocks("en", results);
+    expect(features).toMatch(/tkestack\.md\) \| Works \|.* Partly tested \(1\/2\) \|/);
   });
 });
 

@@ -1,48 +1,83 @@
-// Generates the table of docs/compatibility.md from the recorded results of the end-to-end tests.
+// Generates two tables from the recorded end-to-end results: by feature for operators, and by scenario for contributors.
 import type { Language } from "../../src/report/language.ts";
-import { platformNames, scenarioNames, scenarios } from "../e2e/matrix.mjs";
-import type { CaseResults, Results } from "../e2e/results.mjs";
+import { platformNames, type Scenario, scenarioNames, scenarios } from "../e2e/matrix.mjs";
+import type { CaseResult, CaseResults, Results } from "../e2e/results.mjs";
+import { coverage, type Feature, features } from "./features.ts";
 import { type Blocks, code, table } from "./markdown.ts";
 
 const words = {
   en: {
-    scenario: "Scenario",
-    passed: "passed",
-    failed: "**failed**",
-    flaky: "**flaky**",
-    notRun: "not run",
-    and: "; ",
+    feature: "Feature",
+    works: "Works",
+    partly: "Partly tested",
+    failing: "**Failing**",
+    untested: "Not tested",
   },
-  zh: {
-    scenario: "场景",
-    passed: "通过",
-    failed: "**失败**",
-    flaky: "**不稳定**",
-    notRun: "未运行",
-    and: "；",
-  },
+  zh: { feature: "功能", works: "可用", partly: "部分测试", failing: "**未通过**", untested: "未测试" },
 } as const;
 
+const statusLabels = { passed: "passed", failed: "**failed**", flaky: "**flaky**" } as const;
+const notRun = "not run";
+
 export function compatibilityBlocks(lang: Language, results: Results): Blocks {
+  const rows = (Object.keys(features) as Feature[]).map((feature) => [
+    `[${features[feature][lang]}](${features[feature].page})`,
+    ...platformNames.map((platform) => describeSupport(selectCases(results, feature, platform), lang)),
+  ]);
+  return { features: table([words[lang].feature, ...platformNames], rows) };
+}
+
+export function resultBlocks(results: Results): Blocks {
   const rows = scenarioNames.map((scenario) => [
     code(scenario),
     ...platformNames.map((platform) =>
-      scenarios[scenario].some((name) => name === platform)
-        ? describeCases(results[`${scenario} ${platform}`] ?? {}, lang)
-        : "",
+      runsOn(scenario, platform) ? describeCases(results[`${scenario} ${platform}`] ?? {}) : "",
     ),
   ]);
-  return { results: table([words[lang].scenario, ...platformNames], rows) };
+  return { results: table(["Scenario", ...platformNames], rows) };
+}
+
+function runsOn(scenario: Scenario, platform: string): boolean {
+  return scenarios[scenario].some((name) => name === platform);
+}
+
+/**
+ * Returns the results of a feature's cases on a platform, with null for each case that has not run there. The cases include
+ * those of each scenario's first platform, so that a selection of cases is not mistaken for all of them.
+ */
+function selectCases(results: Results, feature: Feature, platform: string): readonly (CaseResult | null)[] {
+  return scenarioNames.flatMap((scenario) => {
+    const covered = coverage[scenario];
+    if (covered === null) return [];
+    const [main, ...others] = covered;
+    const cases = results[`${scenario} ${platform}`] ?? {};
+    const names = Object.keys({ ...results[`${scenario} ${scenarios[scenario][0]}`], ...cases });
+    if (names.length === 0)
+      return main === feature || others.some(([, one]) => one === feature) ? [null] : [];
+    return names
+      .filter((name) => (others.find(([pattern]) => pattern.test(name))?.[1] ?? main) === feature)
+      .map((name) => cases[name] ?? null);
+  });
+}
+
+function describeSupport(cases: readonly (CaseResult | null)[], lang: Language): string {
+  const ran = cases.filter((one) => one !== null);
+  const passed = ran.filter(({ status }) => status === "passed").length;
+  if (ran.length === 0) return words[lang].untested;
+  if (passed === cases.length) return words[lang].works;
+  const [label, count] =
+    passed < ran.length ? [words[lang].failing, ran.length - passed] : [words[lang].partly, passed];
+  return `${label} (${count}/${cases.length})`;
 }
 
 /** Counts the cases by status and commit, as in "2/5 passed (`6ed9d155`)". */
-export function describeCases(cases: CaseResults, lang: Language): string {
+export function describeCases(cases: CaseResults): string {
   const all = Object.values(cases);
   const labels = all.map((one) =>
-    one === null ? words[lang].notRun : `${words[lang][one.status]} (${code(one.commit)})`,
+    one === null ? notRun : `${statusLabels[one.status]} (${code(one.commit)})`,
   );
   const counts = [...new Set(labels)]
-    .toSorted((a, b) => Number(a === words[lang].notRun) - Number(b === words[lang].notRun))
+    .toSorted((a, b) => Number(a === notRun) - Number(b === notRun))
     .map((label) => `${labels.filter((each) => each === label).length}/${all.length} ${label}`);
-  return all.some((one) => one !== null) ? counts.join(words[lang].and) : words[lang].notRun;
+  return all.some((one) => one !== null) ? counts.join("; ") : notRun;
 }

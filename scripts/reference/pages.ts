@@ -5,8 +5,8 @@ import type { Language } from "../../src/report/language.ts";
 import { readResults } from "../e2e/results.mjs";
 import { cliBlocks } from "./cli-blocks.ts";
 import { codeBlocks } from "./code-blocks.ts";
-import { compatibilityBlocks } from "./compatibility-blocks.ts";
-import { fillBlocks } from "./markdown.ts";
+import { compatibilityBlocks, resultBlocks } from "./compatibility-blocks.ts";
+import { type Blocks, fillBlocks } from "./markdown.ts";
 import { profileBlocks } from "./profile-blocks.ts";
 
 const directories: Readonly<Record<Language, string>> = { en: "docs", zh: "docs/zh" };
@@ -25,10 +25,17 @@ export function referencePages(root: string): readonly Page[] {
     "reference/codes.md": codeBlocks,
     "distributions/writing-a-profile.md": profileBlocks,
   };
-  return (Object.keys(directories) as Language[]).flatMap((lang) =>
-    Object.entries(generators).map(([name, blocks]) => {
-      const path = join(root, directories[lang], name);
-      return { path, source: () => fillBlocks(path, readFileSync(path, "utf8"), blocks(lang)) };
-    }),
+  const translated = (Object.keys(directories) as Language[]).flatMap((lang) =>
+    Object.entries(generators).map(([name, blocks]) =>
+      createPage(join(root, directories[lang], name), () => blocks(lang)),
+    ),
   );
+  return [
+    ...translated,
+    createPage(join(root, "docs/development/e2e-results.md"), () => resultBlocks(readResults(root))),
+  ];
+}
+
+function createPage(path: string, blocks: () => Blocks): Page {
+  return { path, source: () => fillBlocks(path, readFileSync(path, "utf8"), blocks()) };
 }
