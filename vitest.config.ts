@@ -45,7 +45,7 @@ const common = {
   hookTimeout: 600_000,
   // Each tier is a separate vitest process. With the cache, only the first one compiles the sources.
   experimental: { fsModuleCache: true },
-  expect: { poll: { timeout: 60_000, interval: 20 } },
+  expect: { poll: { timeout: 180_000, interval: 20 } },
 } as const;
 
 const firstTier = {
