@@ -5,12 +5,13 @@ const { existsSync, readFileSync, writeFileSync } = require("node:fs");
 const path = require("node:path");
 const { blockFixtureHosts } = require("./fixture-hosts.cjs");
 const { compile, start } = require("./loader.cjs");
+const { longDeadlines } = require("./long-deadlines.cjs");
 const { useStock } = require("./quick-keys.cjs");
 
 blockFixtureHosts();
 useStock(path.join(__dirname, "../keys"));
-// The deadlines of each-file.ts, for the shells, daemons and labs that start commands with an environment of their own.
-process.env["PERENNIAL_DEADLINES"] ??= "min=10000,etcdRequest=5000,expiredProbe=500,remoteExpiredProbe=1500";
+// Shells, daemons and labs start commands with an environment of their own.
+process.env["PERENNIAL_DEADLINES"] ??= longDeadlines;
 
 const filename = path.join(__dirname, "perennial.cjs");
 const cache = path.join(__dirname, "perennial.cache");

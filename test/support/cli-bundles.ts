@@ -60,7 +60,7 @@ function buildProgram(directory: string): void {
   const start = join(directory, "start.cjs");
   copyFileSync(join(import.meta.dirname, "cached-start.cjs"), start);
   copyFileSync(resolve(import.meta.dirname, "../../src/cli/loader.cjs"), join(directory, "loader.cjs"));
-  for (const name of ["fixture-hosts.cjs", "quick-keys.cjs", "primes.bin"])
+  for (const name of ["fixture-hosts.cjs", "long-deadlines.cjs", "quick-keys.cjs", "primes.bin"])
     copyFileSync(join(import.meta.dirname, name), join(directory, name));
   const env = { LANG: "C", PERENNIAL_KEEP_CACHE: "1" };
   const words = ["renew", "apiserver", "--yes", "--root", fixture("kubeadm-ecdsa-expired/m1")];

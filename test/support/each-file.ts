@@ -7,15 +7,15 @@ import { expect } from "vitest";
 import { addFetchedProgramsToPath } from "../../scripts/programs.mjs";
 import { isReason } from "../../src/core/model/reason.ts";
 import { blockFixtureHosts } from "./fixture-hosts.cjs";
+import { longDeadlines } from "./long-deadlines.cjs";
 import { useStock } from "./quick-keys.cjs";
 import { failOnSpawnErrors } from "./spawn-failures.ts";
 
 // Reset the directory, because an earlier test file may have called `useDisk`.
 process.env["TMPDIR"] = process.env["PERENNIAL_TEST_FOLDER"];
-// A busy machine must not make a server seem silent. Three deadlines stay, because labs in an outage wait for them to expire.
 // Real clusters are tested with the real deadlines.
 if (!expect.getState().testPath?.includes("/test/e2e/")) {
-  process.env["PERENNIAL_DEADLINES"] = "min=10000,etcdRequest=5000,expiredProbe=500,remoteExpiredProbe=1500";
+  process.env["PERENNIAL_DEADLINES"] = longDeadlines;
   blockFixtureHosts();
 }
 addFetchedProgramsToPath();

@@ -1,0 +1,5 @@
+// The value of PERENNIAL_DEADLINES in tests: a busy machine must not make a server seem silent.
+// Three deadlines stay, because labs in an outage wait for them to expire.
+"use strict";
+
+exports.longDeadlines = "min=10000,etcdRequest=5000,expiredProbe=500,remoteExpiredProbe=1500";
