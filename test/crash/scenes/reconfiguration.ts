@@ -63,7 +63,11 @@ function expectRecoverable(cluster: MemoryKubeadm, moved: readonly string[]): vo
   const { many, hasLostQuorum } = cluster;
   expectContained(cluster, moved);
   expect(hasLostQuorum).toBe(moved.length > 1);
-  for (const node of moved) many.live(node).addresses = [oldAddress(node)];
+  for (const node of moved) {
+    many.live(node).addresses = [oldAddress(node)];
+    // The rollback does not restart an API server without etcd. A real one exits, and reads its files at each start.
+    many.live(node).behaviour("kube-apiserver").reloadsAfterMs = 0;
+  }
   many.advance(5000);
   expect(all.flatMap((node) => many.live(node).listProblems())).toEqual([]);
 }
