@@ -1,5 +1,6 @@
 // Child processes of the cluster harness.
 import { spawn } from "node:child_process";
+import { appendFileSync } from "node:fs";
 
 export interface CommandResult {
   /** The exit code, or -1 after a signal. */
@@ -40,7 +41,10 @@ export function startCommand(argv: readonly string[], options: CommandOptions = 
   child.stdin.on("error", () => undefined).end(options.input);
   const result = new Promise<CommandResult>((resolve, reject) => {
     child.once("error", reject);
-    child.once("close", (code) => resolve({ code: code ?? -1, out, err }));
+    child.once("close", (code) => {
+      recordTranscript(argv, out + err);
+      resolve({ code: code ?? -1, out, err });
+    });
   });
   return {
     result,
@@ -49,6 +53,13 @@ export function startCommand(argv: readonly string[], options: CommandOptions = 
       return result;
     },
   };
+}
+
+/** Appends a Perennial command and its output to the file that PERENNIAL_E2E_TRANSCRIPT names. The manual quotes such output. */
+function recordTranscript(argv: readonly string[], output: string): void {
+  const [file, command] = [process.env["PERENNIAL_E2E_TRANSCRIPT"], argv.join(" ")];
+  if (file && /\bperennial'?(?: |$)/.test(command))
+    appendFileSync(file, `${JSON.stringify({ command, output })}\n`, { mode: 0o600 });
 }
 
 /** Returns stdout, or throws with all output if the command failed. */
