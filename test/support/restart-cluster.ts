@@ -81,7 +81,7 @@ export function restartCluster(setup: RestartSetup) {
 
   for (const [index, isReady] of ready.entries()) addPod(`web-${index}`, String(index), isReady);
   objects.set(`/apis/apps/v1/namespaces/shop/${kind}s/web`, {
-    metadata: { namespace: "shop", name: "web" },
+    metadata: { namespace: "shop", name: "web", resourceVersion: "0" },
     spec: { selector, replicas: ready.length, template: { spec: podSpec }, ...setup.spec },
   });
   if (minAvailable > 0)

@@ -1,6 +1,6 @@
 // Writes an API object on condition that no other client has changed it since it was read.
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import { isObject, type Json } from "../../core/model/untrusted-json.ts";
+import { isObject, type Json, objectOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { KubeClient, KubeWriteOptions } from "./client/client.ts";
 import { readResourceVersion } from "./resources/any-object.ts";
 
@@ -9,10 +9,7 @@ interface ObjectVersion {
   readonly resourceVersion: string;
 }
 
-/**
- * Applies a JSON patch, or a merge patch without `metadata`. Returns the written object, or null if the object was deleted or has
- * another version.
- */
+/** Applies a JSON patch or a merge patch. Returns the written object, or null if the object was deleted or has another version. */
 export function patchIfUnchanged(
   client: KubeClient,
   version: ObjectVersion,
@@ -21,7 +18,7 @@ export function patchIfUnchanged(
 ): Promise<Json | null> {
   const { path, resourceVersion } = version;
   const patch = isObject(change)
-    ? { metadata: { resourceVersion }, ...change }
+    ? { ...change, metadata: { ...objectOrEmpty(change["metadata"]), resourceVersion } }
     : [{ op: "replace", path: "/metadata/resourceVersion", value: resourceVersion }, ...change];
   return unlessChanged(client, version, client.patch(path, patch, options));
 }

@@ -88,6 +88,8 @@ export interface NodeProcesses {
   describeWait?(consumer: string, options?: ProcessQueryOptions): Promise<Reason | null>;
   /** Returns the time that the grace period and the probes of a workload allow for replacing all its pods. */
   restartSeconds?(consumer: string): Promise<number>;
+  /** Checks whether a Deployment still has the strategy `Recreate` from an interrupted `revive`. Throws `process-unknowable`. */
+  hasChangedStrategy?(consumer: string): Promise<boolean>;
   /** Restores the files that an interrupted `revive` moved away, and returns their paths. Defaults to all consumers. */
   restore(consumer?: string): Promise<readonly string[]>;
 }

@@ -9,6 +9,7 @@ import { isOpen } from "../journal/derive-run.ts";
 import { updateCopies } from "../journal/update-copies.ts";
 import { withLock } from "../lock/with-lock.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
+import { reportChangedStrategies } from "../steps/processes/changed-strategy.ts";
 import { openRun } from "./open-run.ts";
 import { createContext, type RunOptions, createEventReporter } from "./run-context.ts";
 import { callHooks, cleanUpStopped } from "./step-hooks.ts";
@@ -44,6 +45,7 @@ export function closeRun(
       }
       const context = createContext(ports, options, { ...opened, lock });
       await cleanUpStopped(context);
+      await reportChangedStrategies(context);
       await callHooks(context, "discardWork");
       await opened.journal.append({ type: "run-ended", outcome: "closed" });
       await updateCopies(context);

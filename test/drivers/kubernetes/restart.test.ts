@@ -1,5 +1,5 @@
 // The executor of restarts. test/e2e covers it with real controllers and a real kubelet.
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { countReady } from "../../../src/core/checks/restart/choose-restart.ts";
 import { AppError } from "../../../src/core/model/errors.ts";
 import { makeReason } from "../../../src/core/model/reason.ts";
@@ -187,6 +187,25 @@ describe("a Deployment with a claim", () => {
   it("is not stopped against its budget", async () => {
     const { restart, seen } = restartCluster({ ...setup, minAvailable: 1 });
     expect([await restart(), seen.events]).toMatchObject([forbidden, []]);
+  });
+
+  it.each([
+    ["changes", 1],
+    ["restores", 2],
+  ])("keeps a strategy that the user sets just before Perennial %s it", async (_, write) => {
+    const { restart, objects, client } = restartCluster(setup);
+    const strategy = { type: "RollingUpdate", rollingUpdate: { maxSurge: 3, maxUnavailable: 0 } };
+    const original = { ...client };
+    let writes = 0;
+    vi.spyOn(client, "patch").mockImplementation(async (path, change) => {
+      objects.delete("/api/v1/namespaces/shop/pods/web-0");
+      if (++writes === write) await original.patch(path, { spec: { strategy } });
+      return original.patch(path, change);
+    });
+    await restart();
+    const deployment = objects.get("/apis/apps/v1/namespaces/shop/deployments/web");
+    expect(deployment).toMatchObject({ spec: { strategy } });
+    expect(deployment).toHaveProperty("metadata.annotations", {});
   });
 
   it("keeps the strategy Recreate while its old pod does not end, and reports that", async () => {

@@ -50,7 +50,7 @@ function setUp({
   const path = `/apis/apps/v1/namespaces/mesh/${kind}/web`;
   const template = { spec: podSpec };
   objects.set(path, {
-    metadata: { namespace: "mesh", name: "web" },
+    metadata: { namespace: "mesh", name: "web", resourceVersion: "0" },
     spec: { selector: { matchLabels: { app: "web" } }, replicas: ready.length, template, ...spec },
   });
   for (const name of nodes) objects.set(`/api/v1/nodes/${name}`, { metadata: { name } });
@@ -385,6 +385,19 @@ describe("under a disruption budget", () => {
 it("announces that a Deployment with a claim stops first", async () => {
   const { processes } = setUp({ kind: "deployments", podSpec: etcdPod({ persistentVolumeClaim: {} }) });
   expect(await processes.startability("web")).toEqual({ state: "can", method: "recreate", stopsFirst: true });
+});
+
+it("knows that a strategy is changed until the old pod has ended", async () => {
+  const { processes, cluster } = setUp({
+    kind: "deployments",
+    podSpec: etcdPod({ persistentVolumeClaim: {} }),
+  });
+  await expect(processes.revive("web", minute)).rejects.toMatchObject({ code: "bounce-failed" });
+  await processes.restore();
+  expect(await processes.hasChangedStrategy?.("web")).toBe(true);
+  cluster.objects.delete(`${pods}/web-0`);
+  await processes.restore();
+  expect(await processes.hasChangedStrategy?.("web")).toBe(false);
 });
 
 it("keeps the ephemeral volume of a component other than etcd", async () => {

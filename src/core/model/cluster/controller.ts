@@ -5,6 +5,7 @@ import type { ControllerKind, Workload } from "./workload.ts";
 export interface Controller {
   readonly workload: Workload & { readonly kind: ControllerKind };
   readonly uid: string;
+  readonly resourceVersion: string;
   readonly labels: Readonly<Record<string, string>>;
   /** The annotations whose names start with `perennial/`. */
   readonly marks: Readonly<Record<string, string>>;

@@ -11,7 +11,9 @@ import {
   controllerKinds,
   type WorkloadName,
 } from "../../../core/model/cluster/workload.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
 import type { KubeClient, KubeRequestOptions } from "../client/client.ts";
+import { patchIfUnchanged } from "../conditional-write.ts";
 import { podTemplate } from "./pod-spec.ts";
 import { findMarks, toPodTemplate } from "./pod-template.ts";
 import { listPods } from "./pods.ts";
@@ -54,7 +56,7 @@ const gitOpsManager = /^(?:argocd|kustomize-controller$|helm-controller$)/;
 
 export function parseController(kind: ControllerKind, item: unknown): Controller {
   const { metadata, spec, status } = parseWorkloadFields(item);
-  const { namespace, name, uid, labels } = metadata;
+  const { namespace, name, uid, resourceVersion, labels } = metadata;
   const pod = spec.template.spec;
   const claims = spec.volumeClaimTemplates.map((one) => one.metadata.name);
   const template = toPodTemplate(spec.template, namespace, claims);
@@ -74,6 +76,7 @@ export function parseController(kind: ControllerKind, item: unknown): Controller
       ...(type === "OnDelete" && { isOnDelete: true }),
     },
     uid,
+    resourceVersion,
     labels,
     marks: findMarks(metadata.annotations),
     selector: s.formatLabelSelector(spec.selector),
@@ -129,6 +132,16 @@ export async function readController(
   if (workload.kind === "pod") return null;
   const item = await client.get(controllerPath(workload), options);
   return item && parseController(workload.kind, item);
+}
+
+/** Applies a merge patch that was computed from `controller`. Returns false if the workload has changed since it was read. */
+export async function patchController(
+  client: KubeClient,
+  controller: Controller,
+  change: Json,
+): Promise<boolean> {
+  const version = { path: controllerPath(controller.workload), resourceVersion: controller.resourceVersion };
+  return (await patchIfUnchanged(client, version, change)) !== null;
 }
 
 /** Returns the pods that match a controller's selector, newest first. */

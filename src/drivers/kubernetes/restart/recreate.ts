@@ -4,11 +4,12 @@ import type { Controller } from "../../../core/model/cluster/controller.ts";
 import type { Pod } from "../../../core/model/cluster/pod.ts";
 import { makeReason, ReasonError } from "../../../core/model/reason.ts";
 import { tryParseJsonBytes } from "../../../core/model/untrusted-json.ts";
-import { controllerPath, readController } from "../resources/workloads.ts";
+import { patchController, readController } from "../resources/workloads.ts";
 import { listOwnPods } from "./read-state.ts";
 import { isAllowedToStop } from "./replace-pods.ts";
 import {
   defaultTimeoutMs,
+  pollWorkload,
   restartAnnotations,
   type RestartOptions,
   watchUntil,
@@ -20,23 +21,35 @@ const savedRollingUpdate = "perennial/rolling-update";
 
 /** One write changes the strategy and the template, so the controller completes the restart even if Perennial is killed. */
 export async function recreate(restart: WorkloadRestart): Promise<void> {
-  const { client, state, request, signal } = restart;
+  const { client, state } = restart;
   for (const pod of state.stale)
     if (!(await watchUntil(restart, () => isAllowedToStop(restart, pod))))
       throw new ReasonError(makeReason("eviction-blocked", { pod: pod.name }));
+  if (!(await pollWorkload(restart, () => tryRecreate(restart))))
+    throw new ReasonError(makeReason("rollout-not-started"));
+  const deployment = await readController(client, state.workload);
+  if (deployment !== null) await endRecreation(restart, deployment);
+}
+
+/** Returns false if the Deployment was changed between the read and the write. */
+async function tryRecreate({ client, state, request, signal }: WorkloadRestart): Promise<boolean> {
   const deployment = await readController(client, state.workload);
   if (deployment === null) throw new ReasonError(makeReason("workload-gone"));
   const { isRecreated, maxSurge, maxUnavailable } = deployment;
   const marks = isRecreated ? {} : { [savedRollingUpdate]: JSON.stringify({ maxSurge, maxUnavailable }) };
   signal?.throwIfAborted();
-  await client.patch(controllerPath(state.workload), {
+  return patchController(client, deployment, {
     metadata: { annotations: marks },
     spec: {
       strategy: { type: "Recreate", rollingUpdate: null },
       template: { metadata: { annotations: restartAnnotations(request) } },
     },
   });
-  await endRecreation(restart, { ...deployment, marks });
+}
+
+/** Checks whether `recreate` has changed the strategy, and it has not been restored. */
+export function hasSavedStrategy({ marks }: Controller): boolean {
+  return savedRollingUpdate in marks;
 }
 
 /**
@@ -56,7 +69,7 @@ export async function endRecreation(options: RestartOptions, controller: Control
   );
   const isRestored = await watchUntil({ ...options, state, pollMs, timeoutMs: allowedMs }, async () => {
     const current = await readController(client, workload);
-    if (current === null) return true;
+    if (current === null || !hasSavedStrategy(current)) return true;
     const { isRecreated, status, template } = current;
     const mayWrite = ({ phase, deletedAt, restartedAt }: Pod): boolean =>
       phase !== "Succeeded" &&
@@ -65,12 +78,11 @@ export async function endRecreation(options: RestartOptions, controller: Control
     if (isRecreated && (!status.isObserved || (await listOwnPods(client, state)).some(mayWrite)))
       return false;
     const strategy = { type: "RollingUpdate", rollingUpdate: tryParseJsonBytes(Buffer.from(saved)) };
-    await client.patch(controllerPath(workload), {
+    return patchController(client, current, {
       metadata: { annotations: { [savedRollingUpdate]: null } },
       // A strategy that the user has set in the meantime is kept.
       ...(isRecreated && { spec: { strategy } }),
     });
-    return true;
   });
   if (!isRestored) throw new ReasonError(makeReason("strategy-not-restored"));
   return true;

@@ -5,7 +5,7 @@ import type { Pod } from "../../../core/model/cluster/pod.ts";
 import type { WorkloadName } from "../../../core/model/cluster/workload.ts";
 import { type Reason, ReasonError, makeReason } from "../../../core/model/reason.ts";
 import { type Json, tryParseJsonBytes } from "../../../core/model/untrusted-json.ts";
-import { controllerPath, listSelectedPods, readController } from "../resources/workloads.ts";
+import { controllerPath, listSelectedPods, patchController, readController } from "../resources/workloads.ts";
 import { listOwnPods } from "./read-state.ts";
 import { endRecreation } from "./recreate.ts";
 import {
@@ -77,7 +77,7 @@ async function makeRoom(restart: WorkloadRestart): Promise<void> {
         countUnavailable(deployment) === 0 &&
         (await listSelectedPods(client, deployment)).some(isBlockedByPod)
       )
-        await client.patch(controllerPath(state.workload), strategyPatch(1, JSON.stringify(maxUnavailable)));
+        await patchController(client, deployment, strategyPatch(1, JSON.stringify(maxUnavailable)));
       return describeRollout(deployment);
     });
   } finally {

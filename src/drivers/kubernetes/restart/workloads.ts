@@ -29,6 +29,7 @@ import type { KubeRequestOptions, KubeClient } from "../client/client.ts";
 import { oldestStart } from "../resources/pods.ts";
 import { listSelectedPods, readController, toWorkloadName } from "../resources/workloads.ts";
 import { findStrictBudget, mayChangePods, readWorkloadState } from "./read-state.ts";
+import { hasSavedStrategy } from "./recreate.ts";
 import { refusalReasons, restartWorkload, toRequirements } from "./restart-workload.ts";
 import { restoreStrategy } from "./rollout.ts";
 
@@ -92,6 +93,10 @@ export function openWorkloads(options: WorkloadsOptions): NodeProcesses {
       const status = describeRollout(controller);
       if (status !== null) return findSchedulingFailure(pods) ?? status;
       return pods.some((pod) => terminatesSoon(pod, now())) ? makeReason("old-pod-terminating") : null;
+    },
+    hasChangedStrategy: async (consumer) => {
+      const { controller } = await read(consumer);
+      return controller !== null && hasSavedStrategy(controller);
     },
     restore: async (only) => {
       const restored: string[] = [];
