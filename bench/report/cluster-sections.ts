@@ -24,7 +24,7 @@ const maxGapMs = 2000;
 const methodLabels: Readonly<Record<Method, string>> = {
   perennial: "Perennial on m1",
   workstation: "Perennial on a workstation",
-  release: "6ed9d155 on a workstation",
+  release: "Perennial 0.2.0 on a workstation",
   manual: "Manual",
 };
 
@@ -161,7 +161,7 @@ export function maintenanceSection(command: string, rounds: readonly LoadRound[]
         2,
         "The worst duration against the median of `ha.sh rotate`, which kills processes without draining them",
       ),
-      ...compare("cpuMs", "release", 0.4, "The worst CPU time against the median of 6ed9d155"),
+      ...compare("cpuMs", "release", 0.4, "The worst CPU time against the median of Perennial 0.2.0"),
     ],
   };
 }

@@ -1,7 +1,7 @@
 // The sections of the benchmark page about the daemon and its dashboard.
 import { type Interaction, interactionNames } from "../parts/browser.ts";
 import type { PartData } from "../results.ts";
-import { baselineCommit } from "../support/baseline.ts";
+import { baselineName } from "../support/baseline.ts";
 import { median } from "../support/comparison.ts";
 import { formatCount, type Section, table, verdict, worstRoundTable } from "./table.ts";
 
@@ -119,7 +119,7 @@ export function scanCpuSection({ clusters, rounds }: PartData["scan-cpu"]): Sect
       `In each round, a new daemon scans the three nodes of a [lab](lab.md) ${clusters} times over SSH. The figures are the CPU time per scan of the daemon, its workers and their ssh clients, including their start-up.`,
       "Each scan logs in to the nodes, reads all their files and connects to every listener. The largest costs are TLS handshakes, garbage collection and ssh.",
       "",
-      ...worstRoundTable(`commit ${baselineCommit}`, rounds, 0.4),
+      ...worstRoundTable(baselineName, rounds, 0.4),
     ],
   };
 }
@@ -130,7 +130,7 @@ export function scrapeSection({ clusters, certificates, scrapes, rounds }: PartD
     lines: [
       `\`perennial serve --simulate ${clusters}\` with ${formatCount(certificates)} certificates, after the first scan of all clusters and one scrape. The figures are the slowest of ${scrapes} scrapes with gzip. No real scans compete for the CPU.`,
       "",
-      ...worstRoundTable(`commit ${baselineCommit}`, rounds, 0.4),
+      ...worstRoundTable(baselineName, rounds, 0.4),
     ],
   };
 }

@@ -4,7 +4,8 @@ import { perennial } from "./paths.ts";
 import { roundsFor } from "./timing.ts";
 
 /** The commit to which the targets for the daemon refer. */
-export const baselineCommit = "6ed9d155";
+const baselineCommit = "6ed9d155";
+export const baselineName = "Perennial 0.2.0";
 
 export interface PairedRound {
   readonly perennialMs: number;
