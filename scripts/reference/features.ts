@@ -13,7 +13,7 @@ export const features = {
     en: "Update copies and other certificates",
     zh: "更新副本和其他证书",
   },
-  webhooks: { page: "guides/in-cluster.md", en: "Check and repair webhooks", zh: "检查和修复 Webhook" },
+  webhooks: { page: "guides/in-cluster.md", en: "Check and repair webhooks", zh: "检查并修复 Webhook" },
   kubeconfigs: {
     page: "guides/kubeconfigs.md",
     en: "Refresh and issue kubeconfigs",
@@ -24,11 +24,11 @@ export const features = {
     en: "Manage kubelet serving certificates",
     zh: "管理 kubelet 服务端证书",
   },
-  addresses: { page: "guides/addresses.md", en: "Change an address or the endpoint", zh: "更改地址或端点" },
-  daemon: { page: "daemon/setup.md", en: "Run the daemon and the dashboard", zh: "运行守护进程和仪表盘" },
+  addresses: { page: "guides/addresses.md", en: "Change an address or the endpoint", zh: "变更地址或端点" },
+  daemon: { page: "daemon/setup.md", en: "Run the daemon and the dashboard", zh: "运行守护进程和仪表板" },
   kubespray: { page: "distributions/README.md", en: "Kubespray's layout", zh: "Kubespray 布局" },
   tkestack: { page: "distributions/tkestack.md", en: "TKEStack", zh: "TKEStack" },
-  tos: { page: "distributions/tos.md", en: "Transwarp TOS", zh: "星环 TOS" },
+  tos: { page: "distributions/tos.md", en: "Transwarp TOS", zh: "Transwarp TOS" },
   hosted: { page: "distributions/hosted.md", en: "Hosted meshes and Karmada", zh: "托管网格与 Karmada" },
 } as const;
 
