@@ -6,7 +6,10 @@ import type { RealApiServer } from "../support/api-server.ts";
 import type { Namespaces } from "./namespaces.ts";
 import { readPki } from "./running-node.ts";
 
-/** Relays every client with a certificate of the node's CA as an administrator. Returns a function that stops listening. */
+/**
+ * Relays a client with a certificate of the node's CA as an administrator, and any other, such as a health probe, as anonymous.
+ * Returns a function that stops listening.
+ */
 export async function relayToApi(
   directory: string,
   namespaces: Namespaces,
@@ -21,8 +24,13 @@ export async function relayToApi(
     cert: readPki(directory, "apiserver.crt"),
     key: readPki(directory, "apiserver.key"),
   };
-  const relay = createServer({ ...own, requestCert: true }, (client) => {
-    const server = connect({ host: "127.0.0.1", port: api.port, ca, cert, key });
+  const relay = createServer({ ...own, requestCert: true, rejectUnauthorized: false }, (client) => {
+    const server = connect({
+      host: "127.0.0.1",
+      port: api.port,
+      ca,
+      ...(client.authorized && { cert, key }),
+    });
     client.on("error", () => server.destroy()).pipe(server);
     server.on("error", () => client.destroy()).pipe(client);
   });
