@@ -8,12 +8,15 @@ export function addKubeconfig(program: Command, { io, messages, done }: CommandC
   const { options } = messages;
   const load = () => import("./kubeconfig.ts");
   const parent = program.command("kubeconfig").description(messages.commands.kubeconfig);
-  const subcommand = (name: "refresh" | "issue"): Command =>
+  const subcommand = (name: "refresh" | "issue", context = options.context): Command =>
     addClusterOption(
-      addNodeOptions(parent.command(name).description(messages.sub[`kubeconfig ${name}`]), messages),
+      addNodeOptions(parent.command(name).description(messages.sub[`kubeconfig ${name}`]), {
+        ...messages,
+        options: { ...options, context },
+      }),
       messages,
     ).option("-y, --yes", options.yes);
-  subcommand("refresh")
+  subcommand("refresh", options.refreshContext)
     .option("--dry-run [client|server]", options.dryRunRefresh)
     .option("--validity <duration>", options.refreshValidity)
     .option("--allow-reserved", options.allowReserved)

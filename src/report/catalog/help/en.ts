@@ -119,6 +119,7 @@ export const cliHelpEn = {
     lang: "Set the language of messages",
     kubeconfig: "Work on the cluster of this kubeconfig",
     context: "Use this kubeconfig context (default: the current context)",
+    refreshContext: "Refresh only this context (default: every context of the cluster)",
     stateDir: "Store the lock, journals and backups in DIR (default for one node: /var/lib/perennial)",
     output: "Set the output format",
     at: "Evaluate expiry as of this date: 2027-11-22 or 2027-11-22T15:35:00Z",
