@@ -179,7 +179,7 @@ async function populate(): Promise<void> {
   await deploy("shop", "business", null);
 }
 
-describe("the API during a rotation of ca and sa", { ...needs("api-server"), timeout: 60_000 }, () => {
+describe("the API during a rotation of ca and sa", needs("api-server"), () => {
   const copies = [
     "secret/shop/issuer trusts-only-old-ca",
     "secret/shop/leaf signed-by-old-key",
@@ -200,7 +200,7 @@ describe("the API during a rotation of ca and sa", { ...needs("api-server"), tim
       const { items } = await kube.list("/api/v1/pods", { fieldSelector: "status.phase=Running" });
       expect(items).toHaveLength(5);
     }, 20_000);
-  }, 120_000);
+  });
 
   afterAll(async () => {
     await stopControllers();

@@ -40,7 +40,7 @@ async function planOf(toy: ToyNode, args: readonly string[]): Promise<Plan> {
   return JSON.parse(readFileSync(join(toy.folder, "plan.json"), "utf8")) as Plan;
 }
 
-describe("a profile file with a new consumer", { timeout: 120_000 }, () => {
+describe("a profile file with a new consumer", () => {
   it("renews, restarts and verifies with the advised commands, and rolls back after the file is deleted", async () => {
     const toy = await startToyNode();
     const [old, files] = [await toy.served(), snapshotTree(join(toy.root, "opt"))];

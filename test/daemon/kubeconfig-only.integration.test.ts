@@ -92,119 +92,115 @@ function readTree(directory: string): string {
     .join("");
 }
 
-describe(
-  "a cluster file with only a kubeconfig",
-  { ...needs("kubernetes", "etcd"), timeout: 120_000 },
-  () => {
-    const run = (...args: readonly string[]) => runCli(args, { now, environment: { HOME: freshFolder() } });
+describe("a cluster file with only a kubeconfig", needs("kubernetes", "etcd"), () => {
+  const run = (...args: readonly string[]) => runCli(args, { now, environment: { HOME: freshFolder() } });
 
-    beforeAll(async () => {
-      server = await startApiServer();
-      await installWebhook();
-    }, 180_000);
-    afterAll(() => server.stop());
+  beforeAll(async () => {
+    server = await startApiServer();
+    await installWebhook();
+  }, 180_000);
+  afterAll(() => server.stop());
 
-    it.each(["check", "verify"])("is read by %s, which advises the repair with -f", async (command) => {
-      const file = join(writeFiles(), "managed.yaml");
-      const { code, out } = await run(command, "-f", file);
-      expect(code).toBe(3);
-      expect(out.trimEnd().split("\n").at(-1)).toContain(`perennial repair webhook/policy -f ${file}`);
+  it.each(["check", "verify"])("is read by %s, which advises the repair with -f", async (command) => {
+    const file = join(writeFiles(), "managed.yaml");
+    const { code, out } = await run(command, "-f", file);
+    expect(code).toBe(3);
+    expect(out.trimEnd().split("\n").at(-1)).toContain(`perennial repair webhook/policy -f ${file}`);
+  });
+
+  it("exports each file of a directory within its own scope", async () => {
+    const { out } = await run("check", "-f", writeFiles(), "-o", "prometheus");
+    expect(out.match(/^perennial_(?:caller_failing|pending).*/gm)).toEqual([
+      'perennial_caller_failing{cluster="managed",kind="validating",name="policy",webhook="policy.example.com",backend="policy.shop.svc:443",effect="requests-rejected"} 1',
+      'perennial_pending_kubelet_csrs{cluster="managed"} 0',
+      'perennial_pending_kubelet_csrs{cluster="narrow"} 0',
+    ]);
+  });
+
+  it("plans a repair, but no renewal of nodes", async () => {
+    const file = join(writeFiles(), "managed.yaml");
+    const { code, out } = await run("plan", "webhook/policy", "-f", file, "-o", "json");
+    expect([code, JSON.parse(out)]).toMatchObject([0, { cluster: "managed", phases: [{ id: "repair" }] }]);
+    expect((await run("renew", "--all", "--yes", "-f", file)).err).toContain("node");
+    expect((await run("check", "-f", file, "--context", "other")).code).toBe(2);
+  });
+
+  it("is not healthy if its webhooks cannot be listed", async () => {
+    const directory = writeFiles();
+    copyFileSync(server.strangerKubeconfig, join(directory, "admin.conf"));
+    const { out } = await run("verify", "-f", join(directory, "managed.yaml"), "-o", "json");
+    expect(JSON.parse(out)).toMatchObject({
+      findings: expect.arrayContaining([
+        expect.objectContaining({ code: "in-cluster-not-checked", severity: "warning" }),
+      ]),
     });
+    const api = await connectToDaemon((await spawnServe(directory, freshFolder())).url);
+    const { row } = await api.waitUntil<ClusterView>(
+      "/api/clusters/managed",
+      (view) => view.row.status !== "unknown",
+    );
+    expect(row.status).toBe("unreachable");
+  });
 
-    it("exports each file of a directory within its own scope", async () => {
-      const { out } = await run("check", "-f", writeFiles(), "-o", "prometheus");
-      expect(out.match(/^perennial_(?:caller_failing|pending).*/gm)).toEqual([
-        'perennial_caller_failing{cluster="managed",kind="validating",name="policy",webhook="policy.example.com",backend="policy.shop.svc:443",effect="requests-rejected"} 1',
-        'perennial_pending_kubelet_csrs{cluster="managed"} 0',
-        'perennial_pending_kubelet_csrs{cluster="narrow"} 0',
-      ]);
-    });
-
-    it("plans a repair, but no renewal of nodes", async () => {
-      const file = join(writeFiles(), "managed.yaml");
-      const { code, out } = await run("plan", "webhook/policy", "-f", file, "-o", "json");
-      expect([code, JSON.parse(out)]).toMatchObject([0, { cluster: "managed", phases: [{ id: "repair" }] }]);
-      expect((await run("renew", "--all", "--yes", "-f", file)).err).toContain("node");
-      expect((await run("check", "-f", file, "--context", "other")).code).toBe(2);
-    });
-
-    it("is not healthy if its webhooks cannot be listed", async () => {
-      const directory = writeFiles();
-      copyFileSync(server.strangerKubeconfig, join(directory, "admin.conf"));
-      const { out } = await run("verify", "-f", join(directory, "managed.yaml"), "-o", "json");
-      expect(JSON.parse(out)).toMatchObject({
-        findings: expect.arrayContaining([
-          expect.objectContaining({ code: "in-cluster-not-checked", severity: "warning" }),
-        ]),
-      });
-      const api = await connectToDaemon((await spawnServe(directory, freshFolder())).url);
-      const { row } = await api.waitUntil<ClusterView>(
-        "/api/clusters/managed",
-        (view) => view.row.status !== "unknown",
+  it("is scanned by the daemon, which changes nothing and stores no key", async () => {
+    const [directory, home] = [writeFiles(), freshFolder()];
+    const { url, stop } = await spawnServe(directory, home);
+    const api = await connectToDaemon(url);
+    const waitFor = (status: string) =>
+      api.waitUntil<Overview>(
+        "/api/overview",
+        ({ clusters }) => clusters.length === 2 && clusters.every((one) => one.status === status),
       );
-      expect(row.status).toBe("unreachable");
+    const scrape = async (): Promise<string> => (await fetch(`${api.url}/metrics`)).text();
+    await waitFor("due");
+
+    const view = await api.get<ClusterView>("/api/clusters/managed");
+    expect(view).toMatchObject({
+      row: {
+        command: `perennial repair webhook/policy -f ${join(directory, "managed.yaml")}`,
+        action: { kind: "look" },
+      },
+      inCluster: { backends: [{ callers: ["webhook/policy"], status: "failing" }] },
     });
+    expect(view.findings[0]).toMatchObject({ code: "backend-certificate-expired", severity: "critical" });
+    const metrics = await scrape();
+    expect(metrics).toMatch(/^perennial_caller_failing\{cluster="managed",.*\} 1$/m);
+    expect(metrics).toContain(
+      'perennial_cluster_status{cluster="managed",status="due",severity="critical"} 1',
+    );
+    for (const [action, text] of [
+      ["plan", "only a kubeconfig"],
+      ["resume", "no interrupted run"],
+    ] as const) {
+      const response = await api.post(`/api/clusters/managed/${action}`);
+      expect([response.status, await response.text()]).toEqual([409, expect.stringContaining(text)]);
+    }
+    expect([await api.get("/api/plans"), await api.get("/api/runs")]).toEqual([[], []]);
 
-    it("is scanned by the daemon, which changes nothing and stores no key", async () => {
-      const [directory, home] = [writeFiles(), freshFolder()];
-      const { url, stop } = await spawnServe(directory, home);
-      const api = await connectToDaemon(url);
-      const waitFor = (status: string) =>
-        api.waitUntil<Overview>(
-          "/api/overview",
-          ({ clusters }) => clusters.length === 2 && clusters.every((one) => one.status === status),
-        );
-      const scrape = async (): Promise<string> => (await fetch(`${api.url}/metrics`)).text();
-      await waitFor("due");
-
-      const view = await api.get<ClusterView>("/api/clusters/managed");
-      expect(view).toMatchObject({
-        row: {
-          command: `perennial repair webhook/policy -f ${join(directory, "managed.yaml")}`,
-          action: { kind: "look" },
-        },
-        inCluster: { backends: [{ callers: ["webhook/policy"], status: "failing" }] },
-      });
-      expect(view.findings[0]).toMatchObject({ code: "backend-certificate-expired", severity: "critical" });
-      const metrics = await scrape();
-      expect(metrics).toMatch(/^perennial_caller_failing\{cluster="managed",.*\} 1$/m);
-      expect(metrics).toContain(
-        'perennial_cluster_status{cluster="managed",status="due",severity="critical"} 1',
-      );
-      for (const [action, text] of [
-        ["plan", "only a kubeconfig"],
-        ["resume", "no interrupted run"],
-      ] as const) {
-        const response = await api.post(`/api/clusters/managed/${action}`);
-        expect([response.status, await response.text()]).toEqual([409, expect.stringContaining(text)]);
-      }
-      expect([await api.get("/api/plans"), await api.get("/api/runs")]).toEqual([[], []]);
-
-      const plan = (operation: string, ...names: string[]) =>
-        api.post("/api/clusters/managed/operations", { operation, names });
-      expect(view.operations?.offered).toMatchObject([{ operation: "repair", names: ["webhook/policy"] }]);
-      const { id: planId } = (await (await plan("repair", "webhook/policy")).json()) as { id: string };
-      expect(await api.get(`/api/plans/${planId}`)).toMatchObject({
-        state: "waiting",
-        command: view.row.command,
-        printed: expect.stringContaining("policy.shop.svc"),
-      });
-      const unknown = await plan("repair", "webhook/typo");
-      expect([unknown.status, await unknown.text()]).toEqual([409, expect.stringContaining("webhook/typo")]);
-      expect((await plan("approve-csrs")).status).toBe(409);
-
-      // An unreachable cluster keeps the metrics of its last scan.
-      const kubeconfig = readFileSync(server.kubeconfig, "utf8").replace(`:${server.port}`, ":1");
-      writeFileSync(join(directory, "admin.conf"), kubeconfig);
-      for (const id of ["managed", "narrow"]) await api.post(`/api/clusters/${id}/scan`);
-      await waitFor("unreachable");
-      expect(await scrape()).toMatch(/^perennial_caller_failing\{cluster="managed",.*\} 1$/m);
-
-      const log = await stop();
-      const state = readTree(home);
-      expect(state).toContain("policy.example.com");
-      const everything = [state, log, metrics, JSON.stringify(view)].join("");
-      expect(listKeyParts().filter((part) => everything.includes(part))).toEqual([]);
+    const plan = (operation: string, ...names: string[]) =>
+      api.post("/api/clusters/managed/operations", { operation, names });
+    expect(view.operations?.offered).toMatchObject([{ operation: "repair", names: ["webhook/policy"] }]);
+    const { id: planId } = (await (await plan("repair", "webhook/policy")).json()) as { id: string };
+    expect(await api.get(`/api/plans/${planId}`)).toMatchObject({
+      state: "waiting",
+      command: view.row.command,
+      printed: expect.stringContaining("policy.shop.svc"),
     });
-  },
-);
+    const unknown = await plan("repair", "webhook/typo");
+    expect([unknown.status, await unknown.text()]).toEqual([409, expect.stringContaining("webhook/typo")]);
+    expect((await plan("approve-csrs")).status).toBe(409);
+
+    // An unreachable cluster keeps the metrics of its last scan.
+    const kubeconfig = readFileSync(server.kubeconfig, "utf8").replace(`:${server.port}`, ":1");
+    writeFileSync(join(directory, "admin.conf"), kubeconfig);
+    for (const id of ["managed", "narrow"]) await api.post(`/api/clusters/${id}/scan`);
+    await waitFor("unreachable");
+    expect(await scrape()).toMatch(/^perennial_caller_failing\{cluster="managed",.*\} 1$/m);
+
+    const log = await stop();
+    const state = readTree(home);
+    expect(state).toContain("policy.example.com");
+    const everything = [state, log, metrics, JSON.stringify(view)].join("");
+    expect(listKeyParts().filter((part) => everything.includes(part))).toEqual([]);
+  });
+});

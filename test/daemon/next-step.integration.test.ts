@@ -10,7 +10,7 @@ import { connectToDaemon } from "../support/daemon-client.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { startServe } from "../support/serve.ts";
 
-it("advises repairing a wrong CA key before the renewal, as check does", { timeout: 120_000 }, async () => {
+it("advises repairing a wrong CA key before the renewal, as check does", async () => {
   const [m1, m2] = [fixture("kubeadm-ha-expired/m1"), fixture("kubeadm-ha-expired/m2")];
   copyFileSync(pki(m2, "front-proxy-ca.key"), pki(m2, "ca.key"));
   const folder = freshFolder();

@@ -7,7 +7,7 @@ import { connectToDaemon, startNow } from "../support/daemon-client.ts";
 import { startServe } from "../support/serve.ts";
 import { startToyNode } from "../support/toy-node.ts";
 
-it("scans, plans and renews with the file, and rolls back without it", { timeout: 120_000 }, async () => {
+it("scans, plans and renews with the file, and rolls back without it", async () => {
   const toy = await startToyNode();
   const old = toy.stored();
   const nodes = `nodes: [{ name: m1, root: ${toy.root} }]`;

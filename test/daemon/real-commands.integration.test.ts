@@ -144,4 +144,4 @@ it("scans, plans, runs and rolls back, and reads a changed cluster file again", 
     ["one", true],
     ["two", false],
   ]);
-}, 120_000);
+});

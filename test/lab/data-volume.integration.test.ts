@@ -136,7 +136,7 @@ describe.sequential("a Deployment with a claim", { ...needs("lab", "kubernetes")
     await kubelet.loop;
     await lab("down");
     kube.close();
-  }, 120_000);
+  });
 
   it("gets two pods from an ordinary rollout, even with maxSurge 0", async () => {
     await deploy("plain", { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } });

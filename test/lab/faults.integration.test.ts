@@ -47,7 +47,7 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
   beforeAll(async () => {
     expect(await lab.up("--ipv6")).toMatchObject({ code: 0, err: "" });
   }, 900_000);
-  afterAll(() => lab.down(), 60_000);
+  afterAll(() => lab.down());
   // Keeps one test's failure from affecting the next.
   afterEach(async ({ task }) => {
     if (task.result?.state === "fail") await lab.heal();

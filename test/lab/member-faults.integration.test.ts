@@ -74,7 +74,7 @@ describe.sequential("three etcd members that must be restarted", needs("lab-host
   beforeAll(async () => {
     expect(await lab.up("--etcd-31")).toMatchObject({ code: 0, err: "" });
   }, 900_000);
-  afterAll(() => lab.down(), 60_000);
+  afterAll(() => lab.down());
   // Keeps one test's failure from affecting the next.
   afterEach(async ({ task }) => {
     if (task.result?.state === "fail") await lab.heal();

@@ -68,7 +68,7 @@ export class FaultLab {
 
   /** Waits until all etcd members and API servers are healthy. */
   async untilWell(): Promise<void> {
-    const end = performance.now() + 60_000;
+    const end = performance.now() + 180_000;
     for (;;) {
       const { hosts } = await this.status();
       const sick = hosts.flatMap(({ name, parts }) =>

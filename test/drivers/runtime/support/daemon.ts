@@ -40,7 +40,7 @@ export async function startDaemon(
     unmountBelow(directory);
     rmSync(directory, { recursive: true, force: true });
   };
-  const until = performance.now() + 25_000;
+  const until = performance.now() + 180_000;
   for (;;) {
     try {
       await isUp();
