@@ -121,7 +121,7 @@ export const faults = {
   "kubernetes-overwrites-change": {
     harm: "A Secret is overwritten although another writer has just changed it",
     file: "src/drivers/kubernetes/conditional-write.ts",
-    correct: "{ metadata: { resourceVersion }, ...change }",
+    correct: '{ ...change, metadata: { ...objectOrEmpty(change["metadata"]), resourceVersion } }',
     faulty: "change",
     test: "test/drivers/store/cluster.test.ts",
   },
