@@ -2,7 +2,7 @@
 import { describe, expect, it, vi } from "vitest";
 import { countReady } from "../../../src/core/checks/restart/choose-restart.ts";
 import { AppError } from "../../../src/core/model/errors.ts";
-import { makeReason } from "../../../src/core/model/reason.ts";
+import { foreignText, makeReason } from "../../../src/core/model/reason.ts";
 import {
   listRestartAccess,
   refusalReasons,
@@ -12,6 +12,7 @@ import { toolCommand } from "../../../src/report/tool-command.ts";
 import { restartCluster, type RestartSetup } from "../../support/restart-cluster.ts";
 
 const each = (verb: string, order = [0, 1, 2]) => order.map((uid) => `${verb} ${uid}`);
+const deploymentPath = "/apis/apps/v1/namespaces/shop/deployments/web";
 const forbidden = { code: "eviction-blocked" };
 
 it.each<readonly [RestartSetup, readonly string[]]>([
@@ -203,17 +204,51 @@ describe("a Deployment with a claim", () => {
       return original.patch(path, change);
     });
     await restart();
-    const deployment = objects.get("/apis/apps/v1/namespaces/shop/deployments/web");
+    const deployment = objects.get(deploymentPath);
     expect(deployment).toMatchObject({ spec: { strategy } });
     expect(deployment).toHaveProperty("metadata.annotations", {});
+  });
+
+  it("gets its strategy back although the first read after the change fails", async () => {
+    const { restart, objects, client } = restartCluster(setup);
+    const original = { ...client };
+    const detail = foreignText("ECONNREFUSED");
+    vi.spyOn(client, "patch").mockImplementationOnce(async (path, change) => {
+      objects.delete("/api/v1/namespaces/shop/pods/web-0");
+      const error = new AppError("endpoint-unreachable", { endpoint: "api", reason: "refused", detail });
+      vi.spyOn(client, "get").mockRejectedValueOnce(error);
+      return original.patch(path, change);
+    });
+    await restart();
+    expect(objects.get(deploymentPath)).toHaveProperty("spec.strategy.type", "RollingUpdate");
   });
 
   it("keeps the strategy Recreate while its old pod does not end, and reports that", async () => {
     const { restart, objects } = restartCluster(setup);
     const kept = { code: "strategy-not-restored" };
     expect([await restart(), await restart()]).toMatchObject([kept, kept]);
-    expect(objects.get("/apis/apps/v1/namespaces/shop/deployments/web")).toMatchObject({
+    expect(objects.get(deploymentPath)).toMatchObject({
       spec: { strategy: { type: "Recreate" } },
     });
   });
+});
+
+it.each([
+  [{ strategy: { rollingUpdate: { maxUnavailable: 2 } } }, { rollingUpdate: { maxUnavailable: 2 } }],
+  [{ strategy: { type: "Recreate", rollingUpdate: null } }, { type: "Recreate" }],
+  [{ minReadySeconds: 1 }, { rollingUpdate: { maxUnavailable: 0 } }],
+])("keeps the edit %j that the user makes just before maxUnavailable is restored", async (spec, expected) => {
+  const { restart, objects, client } = restartCluster({ kind: "deployment" });
+  const original = { ...client };
+  await client.patch(deploymentPath, {
+    metadata: { annotations: { "perennial/max-unavailable": "0" } },
+    spec: { strategy: { rollingUpdate: { maxUnavailable: 1 } } },
+  });
+  vi.spyOn(client, "patch").mockImplementationOnce(async (path, change) => {
+    await original.patch(path, { spec });
+    return original.patch(path, change);
+  });
+  await restart();
+  expect(objects.get(deploymentPath)).toHaveProperty("spec.strategy", expected);
+  expect(objects.get(deploymentPath)).toHaveProperty("metadata.annotations", {});
 });

@@ -1,4 +1,5 @@
 // Restarts a Deployment with the strategy `Recreate`, and then gives it its own strategy back (ADR 0040).
+import type { WorkloadState } from "../../../core/checks/restart/choose-restart.ts";
 import { replacementSeconds } from "../../../core/checks/restart/restart-progress.ts";
 import type { Controller } from "../../../core/model/cluster/controller.ts";
 import type { Pod } from "../../../core/model/cluster/pod.ts";
@@ -21,14 +22,13 @@ const savedRollingUpdate = "perennial/rolling-update";
 
 /** One write changes the strategy and the template, so the controller completes the restart even if Perennial is killed. */
 export async function recreate(restart: WorkloadRestart): Promise<void> {
-  const { client, state } = restart;
+  const { state } = restart;
   for (const pod of state.stale)
     if (!(await watchUntil(restart, () => isAllowedToStop(restart, pod))))
       throw new ReasonError(makeReason("eviction-blocked", { pod: pod.name }));
   if (!(await pollWorkload(restart, () => tryRecreate(restart))))
     throw new ReasonError(makeReason("rollout-not-started"));
-  const deployment = await readController(client, state.workload);
-  if (deployment !== null) await endRecreation(restart, deployment);
+  await endRecreation(restart, state);
 }
 
 /** Returns false if the Deployment was changed between the read and the write. */
@@ -53,23 +53,24 @@ export function hasSavedStrategy({ marks }: Controller): boolean {
 }
 
 /**
- * Restores the strategy of a Deployment that `recreate` has changed, and returns whether it had to. It first waits until the old
- * pod has ended, because a rolling update would create the new one at once.
+ * Restores the strategy of a Deployment that `recreate` has changed. It first waits until the old pod has ended, because
+ * a rolling update would create the new one at once.
  * @throws ReasonError if the old pod does not end. The strategy then stays `Recreate`.
  */
-export async function endRecreation(options: RestartOptions, controller: Controller): Promise<boolean> {
+export async function endRecreation(
+  options: RestartOptions,
+  state: Pick<WorkloadState, "workload" | "controller">,
+): Promise<void> {
   const { client, pollMs = 500, timeoutMs = defaultTimeoutMs } = options;
-  const { workload, marks } = controller;
-  const saved = marks[savedRollingUpdate];
-  if (saved === undefined) return false;
-  const state = { workload, controller };
+  const { workload, controller } = state;
   const allowedMs = Math.max(
     timeoutMs,
     (replacementSeconds({ controller, pods: [], hasBudget: false }) + 60) * 1000,
   );
   const isRestored = await watchUntil({ ...options, state, pollMs, timeoutMs: allowedMs }, async () => {
     const current = await readController(client, workload);
-    if (current === null || !hasSavedStrategy(current)) return true;
+    const saved = current?.marks[savedRollingUpdate];
+    if (current === null || saved === undefined) return true;
     const { isRecreated, status, template } = current;
     const mayWrite = ({ phase, deletedAt, restartedAt }: Pod): boolean =>
       phase !== "Succeeded" &&
@@ -85,5 +86,4 @@ export async function endRecreation(options: RestartOptions, controller: Control
     });
   });
   if (!isRestored) throw new ReasonError(makeReason("strategy-not-restored"));
-  return true;
 }

@@ -5,11 +5,14 @@ import type { Pod } from "../../../core/model/cluster/pod.ts";
 import type { WorkloadName } from "../../../core/model/cluster/workload.ts";
 import { type Reason, ReasonError, makeReason } from "../../../core/model/reason.ts";
 import { type Json, tryParseJsonBytes } from "../../../core/model/untrusted-json.ts";
+import type { KubeClient } from "../client/client.ts";
 import { controllerPath, listSelectedPods, patchController, readController } from "../resources/workloads.ts";
 import { listOwnPods } from "./read-state.ts";
-import { endRecreation } from "./recreate.ts";
+import { endRecreation, hasSavedStrategy } from "./recreate.ts";
 import {
   awaitPods,
+  defaultTimeoutMs,
+  pollWorkload,
   restartAnnotations,
   type RestartOptions,
   watchUntil,
@@ -59,6 +62,7 @@ export async function awaitRollout(restart: WorkloadRestart): Promise<Reason | n
 
 /** The annotation that holds the Deployment's original `maxUnavailable`, as JSON, while a rollout runs with another value. */
 const savedMaxUnavailable = "perennial/max-unavailable";
+const temporaryMaxUnavailable = 1;
 
 /**
  * Allows one unavailable pod during the rollout if the scheduler reports that an old pod blocks its replacement. With up to three
@@ -77,7 +81,11 @@ async function makeRoom(restart: WorkloadRestart): Promise<void> {
         countUnavailable(deployment) === 0 &&
         (await listSelectedPods(client, deployment)).some(isBlockedByPod)
       )
-        await patchController(client, deployment, strategyPatch(1, JSON.stringify(maxUnavailable)));
+        await patchController(
+          client,
+          deployment,
+          strategyPatch(temporaryMaxUnavailable, JSON.stringify(maxUnavailable)),
+        );
       return describeRollout(deployment);
     });
   } finally {
@@ -107,11 +115,27 @@ function strategyPatch(maxUnavailable: unknown, saved: string | null): Json {
  */
 export async function restoreStrategy(options: RestartOptions, workload: WorkloadName): Promise<boolean> {
   if (workload.kind !== "deployment") return false;
-  const { client } = options;
+  const { client, pollMs = 500, timeoutMs = defaultTimeoutMs } = options;
+  const controller = await readController(client, workload);
+  if (controller === null) return false;
+  const state = { workload, controller };
+  if (hasSavedStrategy(controller)) {
+    await endRecreation(options, state);
+    return true;
+  }
+  if (!(savedMaxUnavailable in controller.marks)) return false;
+  if (await pollWorkload({ ...options, state, pollMs, timeoutMs }, () => tryRestoreLimit(client, workload)))
+    return true;
+  throw new ReasonError(makeReason("keeps-changing"));
+}
+
+/** Returns false if the Deployment was changed between the read and the write. */
+async function tryRestoreLimit(client: KubeClient, workload: WorkloadName): Promise<boolean> {
   const deployment = await readController(client, workload);
-  if (deployment === null) return false;
-  const saved = deployment.marks[savedMaxUnavailable] ?? "";
-  if (saved === "") return endRecreation(options, deployment);
-  await client.patch(controllerPath(workload), strategyPatch(tryParseJsonBytes(Buffer.from(saved)), null));
-  return true;
+  const saved = deployment?.marks[savedMaxUnavailable];
+  if (deployment === null || saved === undefined) return true;
+  const { metadata, spec } = strategyPatch(tryParseJsonBytes(Buffer.from(saved)), null);
+  // A strategy that the user has set in the meantime is kept.
+  const isOurs = deployment.maxUnavailable === temporaryMaxUnavailable;
+  return patchController(client, deployment, { metadata, ...(isOurs && { spec }) });
 }
