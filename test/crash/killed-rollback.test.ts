@@ -34,5 +34,7 @@ it.each([
 
   expect(await resumeRun(scene.spawn().ports, undefined)).toMatchObject({ outcome: "rolled-back" });
   expect(scene.snapshot()).toEqual(before);
+  // A rollback does not restart an API server whose etcd has lost its address. The liveness probe does.
+  if (name === "movedNode") scene.advance?.(90_000);
   scene.expectRolledBack();
 });

@@ -47,6 +47,8 @@ export interface Behaviour {
   canBeRemoved: boolean;
   /** Whether its first instance stays listed as exited, although later ones can be removed. */
   keepsFirstInstance?: true;
+  /** How long a process that it needs may be unhealthy before its liveness probe restarts it. By default, it has no probe. */
+  livenessMs?: number;
   /** Whether it runs but serves nothing until it is stopped, like an API server that waits for etcd. */
   isMute: boolean;
 }
@@ -61,6 +63,8 @@ interface Life {
   /** The time since which the files differ from the loaded ones, or null if they do not. */
   differsSince: number | null;
   endsAt: number | null;
+  /** The time at which its liveness probe last passed. */
+  liveAt?: number;
   /** Read from the manifest when it is first needed. */
   peerListener?: string;
 }
@@ -406,6 +410,7 @@ export class MemoryLive {
     const { manifest } = component.consumer;
     if (life && manifest && this.hasChanged(life, manifest) && this.lifeOf("kubelet") !== null)
       this.stop(component);
+    if (life) this.probeLiveness(component, life);
     if (life?.endsAt !== undefined && life.endsAt !== null && life.endsAt <= this.elapsedMs) {
       life.state = "exited";
       const { backOffMs } = component.behaviour;
@@ -413,6 +418,15 @@ export class MemoryLive {
     }
     if (component.returnsAt !== null && component.returnsAt <= this.elapsedMs && !component.isHeld)
       this.start(component);
+  }
+
+  private probeLiveness(
+    { consumer: { needs = [] }, behaviour: { livenessMs } }: Component,
+    life: Life,
+  ): void {
+    if (livenessMs === undefined) return;
+    if (life.liveAt === undefined || needs.every((name) => this.isWell(name))) life.liveAt = this.elapsedMs;
+    else if (this.elapsedMs - life.liveAt >= livenessMs) life.endsAt = this.elapsedMs;
   }
 
   private returnTime({ behaviour, consumer }: Component): number | null {

@@ -32,6 +32,8 @@ function defineMove(addresses: "both" | "left", moved: readonly string[]): Creat
     const { image, plan } = await prepare();
     const cluster = new MemoryKubeadm(image);
     const { api, many } = cluster;
+    // kubeadm's liveness probe includes etcd, and allows 8 failures, 10 s apart.
+    for (const node of moved) many.live(node).behaviour("kube-apiserver").livenessMs = 80_000;
     const { from, to } = move("m3");
     api.put(proxyConfig, { data: { "kubeconfig.conf": formatKubeconfig(from) } });
     api.put(clusterInfo, { data: { kubeconfig: formatKubeconfig(from) } });
@@ -63,11 +65,7 @@ function expectRecoverable(cluster: MemoryKubeadm, moved: readonly string[]): vo
   const { many, hasLostQuorum } = cluster;
   expectContained(cluster, moved);
   expect(hasLostQuorum).toBe(moved.length > 1);
-  for (const node of moved) {
-    many.live(node).addresses = [oldAddress(node)];
-    // The rollback does not restart an API server without etcd. A real one exits, and reads its files at each start.
-    many.live(node).behaviour("kube-apiserver").reloadsAfterMs = 0;
-  }
+  for (const node of moved) many.live(node).addresses = [oldAddress(node)];
   many.advance(5000);
   expect(all.flatMap((node) => many.live(node).listProblems())).toEqual([]);
 }
