@@ -115,6 +115,21 @@ describe("running a plan", () => {
     expect(order.lastIndexOf("key")).toBeLessThan(order.indexOf("read"));
   });
 
+  it("reports the first certificate while the other keys are still being generated", async () => {
+    const { world, plan } = setUp();
+    const { ports, events } = world.spawn();
+    let count = 0;
+    const generate = async (spec: KeySpec): Promise<PrivateKey> => {
+      if (++count > 1)
+        await expect
+          .poll(() => events)
+          .toContainEqual(expect.objectContaining({ type: "step-done", phase: "issue" }));
+      return ports.keys.generate(spec);
+    };
+    expect(await runPlan({ ...ports, keys: { generate } }, plan)).toMatchObject({ outcome: "succeeded" });
+    expect(count).toBeGreaterThan(1);
+  });
+
   it("renews every certificate and copy, and touches nothing else", async () => {
     const { world, plan, before } = setUp();
     const { ports, events } = world.spawn();

@@ -41,26 +41,25 @@ export const issue: StepHandler<IssueStep> = {
 async function issueAll(context: RunContext, steps: readonly IssueStep[]): Promise<void> {
   checkSignal(context);
   const issuers = issuersOf(context);
-  const signAll = (some: readonly IssueStep[]): Promise<readonly ReturnType<typeof sign>[]> =>
-    Promise.all(some.map(async (step) => sign(context, { step, issuers, key: await keyFor(context, step) })));
   const isAuthority = ({ template }: IssueStep): boolean => template.form === "authority";
   const renewed = steps.filter(isAuthorityStep);
   // CAs are issued before the certificates that they sign.
   const leaves = steps.filter((step) => !isAuthority(step) && !isAuthorityStep(step));
-  const issued = [
-    ...(await renewAuthorities(context, renewed)),
-    ...(await signAll(steps.filter(isAuthority))),
-    ...(await signAll(leaves.filter(({ sameAs }) => sameAs === undefined))),
-    ...leaves.flatMap((step) => (step.sameAs === undefined ? [] : [shared(context, step, step.sameAs)])),
-  ];
+  const issued: ReturnType<typeof sign>[] = [];
+  // Generating all keys can take a minute, so each certificate is reported as soon as it exists.
+  const report = ({ step, facts }: ReturnType<typeof sign>): void => {
+    issued.push({ step, facts });
+    context.emit({ type: "issued", name: step.name, issued: facts });
+    context.emit({ type: "step-done", phase: "issue", step, changed: true });
+  };
+  for (const authority of await renewAuthorities(context, renewed)) report(authority);
+  for (const step of [...steps.filter(isAuthority), ...leaves.filter(({ sameAs }) => sameAs === undefined)])
+    report(sign(context, { step, issuers, key: await keyFor(context, step) }));
+  for (const step of leaves) if (step.sameAs !== undefined) report(shared(context, step, step.sameAs));
   checkSignal(context);
   await context.journal.append(
     ...issued.map(({ step, facts }) => ({ type: "issued", step: step.id, issued: facts }) as const),
   );
-  for (const { step, facts } of issued) {
-    context.emit({ type: "issued", name: step.name, issued: facts });
-    context.emit({ type: "step-done", phase: "issue", step, changed: true });
-  }
   await context.ports.failpoints.hit("run.after-issue");
 }
 
