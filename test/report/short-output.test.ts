@@ -102,6 +102,21 @@ it.each(["outage", "rolling"] as const)("accounts for every staged file and time
   }
 });
 
+it.each(["en", "zh"] as const)(
+  "shows the summary above the prompt on a terminal of 80 by 24 (%s)",
+  (lang) => {
+    const { next: _, ...options } = { ...screen, lang, width: 80 };
+    const plan = recordedPlan("outage");
+    const [summary = ""] = renderShortPlan(plan, options).split("\n\n");
+    const text = renderShortPlan(plan, { ...options, isAsked: true });
+    const lines = text.slice(text.indexOf(summary)).split("\n");
+    const rows = lines.reduce((sum, line) => sum + Math.max(1, Math.ceil(displayWidth(line) / 80)), 0);
+    expect(summary).toContain("perennial rollback last");
+    expect(text).toContain(summary);
+    expect(rows).toBeLessThanOrEqual(24);
+  },
+);
+
 describe("an outage with a missing and a truncated certificate", () => {
   const [missing, truncated] = ["m2/apiserver-kubelet-client", "m3/etcd-peer"];
   const names = [

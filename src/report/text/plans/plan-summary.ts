@@ -1,4 +1,4 @@
-// Renders the summary at the top of a plan, with the facts needed to approve it.
+// Renders the summary of a plan, with the facts needed to approve it.
 import { planCapabilities } from "../../../core/model/cluster/profile-ref.ts";
 import { isExpired } from "../../../core/model/pki/validity.ts";
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";

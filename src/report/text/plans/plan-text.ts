@@ -57,7 +57,7 @@ export interface PlanTextOptions {
   readonly next?: string;
   /** The recommended next step. It is printed instead of `next` if it recommends something other than applying this plan. */
   readonly step?: NextStep;
-  /** True if a confirmation prompt follows. The full plan then repeats its summary, and the short plan omits what the prompt shows. */
+  /** True if a confirmation prompt follows. The plan then ends with its summary, and the short plan omits what the prompt shows. */
   readonly isAsked?: boolean;
   /** The terminal width in columns. Without it, lines are not wrapped. */
   readonly width?: number;

@@ -1,4 +1,4 @@
-// Renders the default form of a plan: the facts needed to approve it, on one screen. `--verbose` prints plan-text.ts instead.
+// Renders the default form of a plan: the facts needed to approve it. `--verbose` prints plan-text.ts instead.
 import type { RestartDecision } from "../../../core/model/cluster/live.ts";
 import { planCapabilities } from "../../../core/model/cluster/profile-ref.ts";
 import { displayWidth } from "../../../core/model/display-width.ts";
@@ -80,8 +80,9 @@ const minReasonWidth = 20;
 export function renderShortPlan(original: Plan, options: PlanTextOptions): string {
   const context = planTextContext(original, options);
   const { plan, text, targetArgs, lang, paint, wrapped } = context;
+  const { isAsked = false } = options;
   // The prompt that follows lists the certificates that are recreated without an old copy.
-  const prompted = options.isAsked === true ? reconstructedSlots(plan) : [];
+  const prompted = isAsked ? reconstructedSlots(plan) : [];
   const notices = plan.notices.filter(
     ({ code }) => !minorNotices.has(code) && !(code === "reconstructed" && prompted.length > 0),
   );
@@ -92,11 +93,12 @@ export function renderShortPlan(original: Plan, options: PlanTextOptions): strin
           `${shortSlot(slot, plan)}${text.colon}${text.madeWith(sansText(recreates?.names ?? [], text.comma))}`,
         ];
   const isRunnable = hasChanges(plan) && plan.refusals.length === 0;
+  const summary = [
+    titleLine(context),
+    ...wrapped(planSummaryLines(plan, lang, targetArgs, orderLines(context)), summaryLabel),
+  ];
   return joinBlocks([
-    [
-      titleLine(context),
-      ...wrapped(planSummaryLines(plan, lang, targetArgs, orderLines(context)), summaryLabel),
-    ],
+    isAsked ? [] : summary,
     [
       ...tableLines(context),
       ...wrapped(newCertificateLines(context, sanLines)),
@@ -112,6 +114,8 @@ export function renderShortPlan(original: Plan, options: PlanTextOptions): strin
     ]),
     manualPart(context),
     wrapped(refusalLines(context)),
+    // On a small terminal, only the last lines are visible at the prompt.
+    isAsked ? summary : [],
     [
       ...(isRunnable ? [text.digest(plan.digest)] : []),
       paint("dim", text.shortPlan.details),
