@@ -23,7 +23,7 @@ describe("collected facts", () => {
   it("are repeated in the commands that read them, and in no other", async () => {
     const facts = collected();
     const { out } = await runCli(["diagnose", "--facts", facts], { now });
-    expect(out).toMatch(/next, on m1: .*\nperennial renew --recreate-ca front-proxy-ca\n$/);
+    expect(out).toMatch(/Next, on m1: .*\nperennial renew --recreate-ca front-proxy-ca\n$/);
     const healthy = collected("kubeadm-valid/m1");
     const input = Buffer.from("open /etc/kubernetes/pki/other.crt: no such file or directory");
     const diagnosed = await runCli(["diagnose", "-", "--facts", healthy], { now, input });

@@ -1,9 +1,11 @@
 // Formats suggested actions as lines of text and as JSON.
+import { displayWidth } from "../../core/model/display-width.ts";
 import { type Action, isFollowUp, type RunOn } from "../catalog/action.ts";
 import { prepareForDisplay } from "../display-data.ts";
 import { safeText } from "../escape.ts";
 import type { Language } from "../language.ts";
 import { type Messages, messagesFor } from "../messages.ts";
+import { wrapText } from "./wrap.ts";
 
 /** A suggested action with its translated text. JSON output uses this format. */
 export interface LocalizedAction extends Omit<Action, "isRenewal"> {
@@ -33,6 +35,27 @@ export function actionLine(action: Action, lang: Language): string {
 
 export function actionLines(actions: readonly Action[], lang: Language): readonly string[] {
   return actions.map((action) => actionLine(action, lang));
+}
+
+/** Formats suggested actions as a list. If one is wider than the terminal, its sentence is wrapped, and its command gets its own line. */
+export function actionList(
+  actions: readonly Action[],
+  { lang, width }: { readonly lang: Language; readonly width?: number | null },
+  margin: string,
+): readonly string[] {
+  const bullet = `${margin}-> `;
+  const indent = " ".repeat(bullet.length);
+  const columns = (width ?? Number.POSITIVE_INFINITY) - bullet.length;
+  return actions.flatMap((action) => {
+    const line = actionLine(action, lang);
+    const { text } = localizeAction(action, lang);
+    if (text === "" || displayWidth(line) <= columns) return bullet + line;
+    const commands = printedCommands([action]);
+    const sentence = commands.length === 0 ? text : text + messagesFor(lang).check.colon;
+    return [...wrapText(sentence, columns).split("\n"), ...commands].map(
+      (part, index) => (index === 0 ? bullet : indent) + part,
+    );
+  });
 }
 
 /**

@@ -42,6 +42,8 @@ export async function followAdvice(
     steps.push({ host, command, output: out + err });
     if (code !== 0 && code !== 3) throw new Error(`${command} exited with ${code}\n${transcript(steps)}`);
     if (steps.length > maxSteps) throw new Error(`the advice does not end\n${transcript(steps)}`);
+    // The `Next` line of `diagnose` is a sentence. Tests type the command below it with `typeAdvice`.
+    if (command.startsWith("perennial diagnose")) break;
     const [, condition = "", commands] = [...out.matchAll(/^Next([^:\n]*): +(.+)$/gm)].at(-1) ?? [];
     pending = commands?.split(/[;,] then /) ?? pending.slice(1);
     if (en.nextStep.onControlPlane("").startsWith(`Next${condition}:`))

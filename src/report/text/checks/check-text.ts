@@ -6,6 +6,7 @@ import { safeData, safeText } from "../../escape.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
 import { formatResidual } from "../../time.ts";
+import { actionList } from "../action-text.ts";
 import { painter, severityStyles } from "../color.ts";
 import { wrapText } from "../wrap.ts";
 import { authorityTable, certificateTable, otherTable, type CheckTextOptions } from "./check-tables.ts";
@@ -75,14 +76,14 @@ export function summaryLine(
 /** Renders the recommended next step of a check. Each line ends with a newline. */
 export function renderNextStep(
   result: CheckResult,
-  options: Pick<CheckTextOptions, "lang" | "targetArgs">,
+  options: Pick<CheckTextOptions, "lang" | "targetArgs" | "width">,
 ): string {
   const { next, outage, worst } = result;
   // The overview advises the operator of a healthy worker to check the control plane. `check` omits that advice.
   if (next === undefined || (outage === undefined && (worst === null || worst === "info"))) return "";
   return [
     ...(outage === undefined ? [] : [messagesFor(options.lang).outage(safeData(outage))]),
-    ...nextStepLines(next, contextOf(result, options), options.lang),
+    ...nextStepLines(next, contextOf(result, options), options.lang, options.width),
   ]
     .map((line) => `${line}\n`)
     .join("");
@@ -114,5 +115,5 @@ function groupLines(group: FindingGroup, options: CheckTextOptions): readonly st
   const line =
     painter(options.color)(severityStyles[group.severity], word) +
     wrapText(` ${group.sentence}`, availableWidth, "    ");
-  return [line, ...group.next.map((step) => `    -> ${step}`)];
+  return [line, ...actionList(group.actions, options, "    ")];
 }

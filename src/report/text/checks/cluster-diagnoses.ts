@@ -5,7 +5,7 @@ import type { AnyFinding } from "../../../core/model/checks/finding.ts";
 import { type DiagnoseJsonOptions, diagnosesToJson } from "../../json/diagnose-json.ts";
 import { messagesFor } from "../../messages.ts";
 import { formatTimestamp } from "../../time.ts";
-import { localizeActions } from "../action-text.ts";
+import { actionList, localizeActions } from "../action-text.ts";
 import { painter, severityStyles } from "../color.ts";
 import { type DiagnoseTextOptions, renderDiagnoses, renderMostUrgentStep } from "./diagnose-text.ts";
 import { renderFinding, renderFindingGroups } from "./finding-text.ts";
@@ -22,10 +22,10 @@ export function renderClusterDiagnoses(found: ClusterDiagnoses, options: Diagnos
   const { lang, hasColor } = options;
   const words = messagesFor(lang).check.severities;
   const failed = renderFindingGroups(found.failed, contextOf(found, options.targetArgs), lang).map(
-    ({ severity, sentence, next }) =>
+    ({ severity, sentence, actions }) =>
       [
         `${painter(hasColor)(severityStyles[severity], words[severity])} ${sentence}`,
-        ...next.map((step) => `    -> ${step}`),
+        ...actionList(actions, options, "    "),
         "",
       ].join("\n"),
   );

@@ -100,7 +100,7 @@ export function renderOverview(
     ),
     "",
     ...(situation.isWorker ? [wrapText(messages.bare.worker, width, "  ")] : []),
-    ...nextStepLines(situation.next, context, options.lang),
+    ...nextStepLines(situation.next, context, options.lang, width),
     ...(options.hasPeers === true && situation.next.code === "none"
       ? [otherNodesLine(tool, "", options.lang)]
       : []),
