@@ -1,7 +1,7 @@
 // Suggested commands never name the cluster file of another cluster.
-import { symlinkSync, writeFileSync } from "node:fs";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { describesNode } from "../../src/core/checks/nodes/listed-node.ts";
+import { describesNode, listsOtherPeers } from "../../src/core/checks/nodes/listed-node.ts";
 import type { ClusterNode } from "../../src/core/model/cluster/cluster.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { setSuggestedFile } from "../../src/report/commands/cluster-file.ts";
@@ -37,6 +37,22 @@ describe("an entry of a cluster file", () => {
   ])("with %s describes the node: %s", (_, expected, change) => {
     expect(describesNode({ ...entry, ...change }, node)).toBe(expected);
   });
+
+  const members = ["192.0.2.1", "192.0.2.5", "192.0.2.6"];
+  it.each([
+    ["unknown peers", true, {}],
+    ["unknown peers and no address", true, { own: null }],
+    ["one known peer", false, { peers: ["192.0.2.5", "192.0.2.8"] }],
+    ["host names", false, { peers: ["m2.example"] }],
+    ["no peers", false, { peers: [] }],
+    ["addresses in a second network", false, { own: "192.0.2.2" }],
+    ["an outdated member list", false, { known: members.slice(1) }],
+    ["the member list of the first manifest", false, { known: members.slice(0, 1) }],
+  ])("with %s belongs to another cluster: %s", (_, expected, change) => {
+    const { own, peers, known } = { own: entry.address, peers: ["192.0.2.8"], known: members, ...change };
+    const others = peers.map((address) => ({ ...entry, name: address, address }));
+    expect(listsOtherPeers([{ ...entry, address: own }, ...others], node, known)).toBe(expected);
+  });
 });
 
 describe("the suggested cluster file", () => {
@@ -63,6 +79,16 @@ describe("the suggested cluster file", () => {
     expect(await run("check", "link")).toContain("Next: perennial renew -f cluster-2.yaml");
     expect(await run("init", root)).toContain("perennial check -f cluster-2.yaml");
     expect(await run("check", other)).toContain("Next: perennial renew -f cluster.yaml");
+  });
+
+  it("is not one that lists this node with the peers of another cluster", async () => {
+    const root = fixture("kubeadm-ha-expired/m3");
+    await run("init", root);
+    writeFileSync(
+      "cluster.yaml",
+      readFileSync("cluster.yaml", "utf8").replaceAll(/192\.0\.2\.1([12])/g, "192.0.2.3$1"),
+    );
+    expect(await run("check", root)).toContain("renew -f cluster-2.yaml");
   });
 
   it("is not the file of another tool", async () => {

@@ -1,10 +1,11 @@
 // Finds the cluster file that lists a single node, without connecting to any host.
 import { realpath } from "node:fs/promises";
-import { describesNode, type NodeIdentity } from "../../core/checks/nodes/listed-node.ts";
+import { describesNode, listsOtherPeers, type NodeIdentity } from "../../core/checks/nodes/listed-node.ts";
 import type { ClusterNode } from "../../core/model/cluster/cluster.ts";
 import { isAppError, orError } from "../../core/model/errors.ts";
-import { discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
+import { discoverClusterHints, parseUrlHost } from "../../drivers/discovery/cluster-hints.ts";
 import { ownAddresses } from "../../drivers/discovery/processes/local-processes.ts";
+import { readStoredMembers } from "../../drivers/etcd/stored-members.ts";
 import { readClusterFile, requireRegularFile } from "../target/cluster-files.ts";
 import { type SingleNodeTarget, singlePlace } from "../target/target.ts";
 import { withDiscovery } from "./gather.ts";
@@ -18,22 +19,28 @@ export async function findOwnClusterFile(
   if (isAppError(node)) return null;
   for (const path of paths) {
     const entries = await orError(readEntries(path));
-    if (!isAppError(entries) && entries.some((entry) => describesNode(entry, node))) return path;
+    if (isAppError(entries) || listsOtherPeers(entries, node, node.members)) continue;
+    if (entries.some((entry) => describesNode(entry, node))) return path;
   }
   return null;
 }
 
-async function readIdentity(target: SingleNodeTarget): Promise<NodeIdentity> {
+async function readIdentity(
+  target: SingleNodeTarget,
+): Promise<NodeIdentity & { readonly members: readonly string[] }> {
   const place = singlePlace(target);
-  const { node, address } = await withDiscovery(place, target.choice, (discovery) =>
-    discovery.readHints(discoverClusterHints),
-  );
+  const { node, address, members, stored } = await withDiscovery(place, target.choice, async (discovery) => {
+    const hints = await discovery.readHints(discoverClusterHints);
+    return { ...hints, stored: hints.database && (await readStoredMembers(hints.database.read)) };
+  });
   const root = await resolveLinks(place.root);
   return {
     root,
     name: node,
     address: address?.value ?? null,
     interfaces: root === "/" ? [...ownAddresses()] : [],
+    members:
+      stored?.map(({ peerUrl }) => parseUrlHost(peerUrl) ?? "") ?? members.map((one) => one.address.value),
   };
 }
 

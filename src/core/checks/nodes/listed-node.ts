@@ -23,6 +23,29 @@ export function describesNode({ name, address, reach }: ClusterNode, node: NodeI
   return leadsToNode(reach, node) && name === node.name && !hasOtherAddress;
 }
 
+/**
+ * Checks whether a file lists other machines in place of all the node's etcd peers. `local: true` fits any machine, and the first
+ * nodes of two clusters often have the same name. `members` are the hosts of the node's etcd cluster.
+ */
+export function listsOtherPeers(
+  entries: readonly ClusterNode[],
+  node: NodeIdentity,
+  members: readonly string[],
+): boolean {
+  const own = toCanonicalIp(node.address ?? "");
+  const known = members.map(toCanonicalIp);
+  const listedOwn = toCanonicalIp(entries.find(({ name }) => name === node.name)?.address ?? "") ?? own;
+  const others = entries
+    .filter(
+      ({ name, roles }) =>
+        name !== node.name && (roles.length === 0 || roles.some((role) => role !== "worker")),
+    )
+    .map(({ address }) => toCanonicalIp(address ?? ""));
+  // Host names, a second network and the addresses before a move cannot be compared.
+  if (listedOwn !== own || !known.includes(own) || [...known, ...others].includes(null)) return false;
+  return known.length > 1 && others.length > 0 && !others.some((ip) => known.includes(ip));
+}
+
 function leadsToNode(reach: NodeConnection, { root, interfaces }: NodeIdentity): boolean {
   if (reach.kind !== "ssh") return root === (reach.kind === "root" ? reach.root : "/");
   // A jump host, a forwarded port or an alias can lead to another network.
