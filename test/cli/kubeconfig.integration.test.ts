@@ -42,7 +42,8 @@ const toYaml = (data: object): string =>
   stringify(data, { lineWidth: 0, indentSeq: false, aliasDuplicateObjects: false });
 
 async function expiredUser(ca: LabPair, commonName = "kubernetes-admin", group = "kubeadm:cluster-admins") {
-  const dates = { notBefore: now - 3 * day, notAfter: now - day };
+  const days = commonName === "kubernetes-admin" ? 365 : 2;
+  const dates = { notBefore: now - (days + 1) * day, notAfter: now - day };
   const pair = await makeLeaf(ca, "ECDSA-P256", {
     ...dates,
     commonName,

@@ -23,6 +23,8 @@ async function decide({
   allowsReserved = false,
   isRecorded = false,
   isAdmin = false,
+  adminEnd = 900,
+  formerCaEnd = 1000,
 }) {
   const leaf = await makeLeaf(ca, "ECDSA-P256", {
     notBefore: at + start * hour,
@@ -39,11 +41,11 @@ async function decide({
     path: entry.path,
     bytes,
     contexts: [{ name: "a", cluster: "a", user: "a" }],
-    clusters: [{ ...entry, server: null, certificates: bundle }],
+    clusters: [{ ...entry, server: null, certificates: [{ ...signing, notAfter: at + formerCaEnd * hour }] }],
     users: [{ ...entry, hasOtherFields: false, certificates: [certificate] }],
   };
   const admin = {
-    certificate: { ...certificate, notAfter: at + 900 * hour },
+    certificate: { ...certificate, notAfter: at + adminEnd * hour },
     certificatePem: bytes,
     keyPem: bytes,
   };
@@ -60,6 +62,7 @@ async function decide({
   if (isAppError(change, "access-refused")) return `refuse: ${change.params.why}`;
   if (isAppError(change)) throw change;
   if (change.action === "keep") return `keep: ${change.reason}`;
+  if (change.action === "copy" && change.mayBeTemporary) return "copy with a warning";
   return change.action === "sign" ? `sign: ${Math.round(change.validityMs / hour)}h` : "copy";
 }
 
@@ -79,7 +82,13 @@ describe("a refresh", () => {
     [{ start: -5, end: 3 }, "sign: 8h"],
     [{ start: -9, group: "system:masters" }, "refuse: reserved-group"],
     [{ start: -9, group: "system:masters", allowsReserved: true }, "sign: 8h"],
-    [{ isAdmin: true, group: "system:masters" }, "copy"],
+    [{ isAdmin: true, group: "system:masters" }, "copy with a warning"],
+    [{ isAdmin: true, start: -8760, group: "system:masters" }, "copy"],
+    [{ isAdmin: true, start: -1, end: 7 }, "keep: current"],
+    [{ isAdmin: true, start: -9, group: "system:masters" }, "refuse: reserved-group"],
+    [{ isAdmin: true, start: -9, group: "system:masters", allowsReserved: true }, "sign: 8h"],
+    [{ isAdmin: true, start: -9, adminEnd: 1 }, "copy"],
+    [{ isAdmin: true, start: -9, formerCaEnd: -1 }, "copy"],
     [{ isAdmin: true, validity: 8 }, "sign: 8h"],
   ])("decides about %j: %s", async (given, expected) => {
     expect(await decide(given)).toBe(expected);
@@ -96,6 +105,8 @@ describe("a user or group name", () => {
     "a;b",
     "--yes",
     "=ops",
+    "/CN=bob/O=dev",
+    "CN=bob",
     "“ops”",
     "system：masters",
     "a\u3000b",

@@ -84,6 +84,7 @@ function describeContext(
       ? [words.credentials(formatSubject(credentials.certificate), credentials.certificate.notAfter)]
       : []),
     ...(change.action === "keep" ? [] : [words.source[change.action]]),
+    ...(change.action === "copy" && change.mayBeTemporary ? [words.mayBeTemporary] : []),
     ...(newUser === null ? [] : [words.newUser(newUser)]),
   ];
   return [words.context(context.name, context.path), ...details.map((line) => `  ${line}`)];

@@ -1,6 +1,7 @@
 // Decides what a refresh changes in the operator's kubeconfigs. Entries are matched by keys, never by names (ADR 0038). Pure.
 import { type IssuedUser, formatSubject } from "../../checks/certificates/issued-users.ts";
 import { distinctBy } from "../../model/distinct.ts";
+import { dayMs } from "../../model/duration.ts";
 import { AppError } from "../../model/errors.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
@@ -40,7 +41,12 @@ export type CredentialChange =
       readonly action: "keep";
       readonly reason: "current" | "lifetime-unknown" | "no-certificate" | "component";
     }
-  | { readonly action: "copy"; readonly credentials: Credentials }
+  | {
+      readonly action: "copy";
+      readonly credentials: Credentials;
+      /** The old certificate is backdated, so its dates do not show whether it was a copy of admin.conf or a temporary one. */
+      readonly mayBeTemporary?: boolean;
+    }
   | { readonly action: "sign"; readonly old: Certificate; readonly validityMs: number };
 
 export interface RefreshChoices {
@@ -142,7 +148,7 @@ function chooseBundle(
 }
 
 function chooseCredentials(
-  { user, ownUser, name }: ResolvedContext,
+  { user, ownUser, name, cluster }: ResolvedContext,
   trust: ClusterTrust,
   choices: RefreshChoices,
 ): CredentialChange {
@@ -151,20 +157,17 @@ function chooseCredentials(
   const old = [user, ownUser].find((one) => isOwnUser(one, trust))?.certificates[0];
   const userName = readUserName(old ?? used);
   if (userName.startsWith("system:")) return { action: "keep", reason: "component" };
+  const admin = findOriginal(old ?? used, trust, cluster?.certificates ?? []);
   // Anyone can create a certificate with any subject, so the subject of another CA's certificate is never signed.
   if (old === undefined) {
-    const credentials = trust.admins.find(
-      ({ certificate }) => formatSubject(certificate) === formatSubject(used),
-    );
-    if (credentials === undefined) throw new AppError("access-refused", { why: "foreign-user", name });
-    return { action: "copy", credentials };
+    if (admin === undefined) throw new AppError("access-refused", { why: "foreign-user", name });
+    return { action: "copy", credentials: admin };
   }
   const isAccepted = old === used && isSignedBy(old, trust.signing) && old.notBefore <= trust.at;
-  const admin = trust.admins.find(({ certificate }) => formatSubject(certificate) === formatSubject(old));
   if (admin !== undefined && choices.validityMs === null && !wasIssued(old, trust))
     return isAccepted && old.notAfter >= admin.certificate.notAfter
       ? { action: "keep", reason: "current" }
-      : { action: "copy", credentials: admin };
+      : { action: "copy", credentials: admin, mayBeTemporary: findLifetimeMs(old, trust) === null };
   const validityMs = choices.validityMs ?? findLifetimeMs(old, trust);
   if (isAccepted && old.notAfter - trust.at > (validityMs ?? 0) / 2)
     return { action: "keep", reason: validityMs === null ? "lifetime-unknown" : "current" };
@@ -174,6 +177,25 @@ function chooseCredentials(
   if (!choices.allowsReserved && [userName, ...organizations(parseName(old.subjectDer))].some(isReservedName))
     throw new AppError("access-refused", { why: "reserved-group", name });
   return { action: "sign", old, validityMs };
+}
+
+const maxTemporaryMs = 31 * dayMs;
+
+/**
+ * Returns the credentials on the node of which `old` may be an outdated copy. A short-lived certificate is no copy of long-lived
+ * credentials, unless the expiry of its CA shortened it.
+ */
+function findOriginal(
+  old: Certificate,
+  { admins }: ClusterTrust,
+  cas: readonly Certificate[],
+): Credentials | undefined {
+  const span = ({ notBefore, notAfter }: Certificate): number => notAfter - notBefore;
+  const isShort = span(old) < maxTemporaryMs && cas.every((ca) => ca.notAfter !== old.notAfter);
+  return admins.find(
+    ({ certificate }) =>
+      formatSubject(certificate) === formatSubject(old) && !(isShort && span(certificate) > 2 * span(old)),
+  );
 }
 
 /**

@@ -30,7 +30,7 @@ export function checkIdentity({ user, groups, allowsReserved, hasLiteralNames }:
     if (hasLiteralNames) continue;
     if (/[,;，；、]/.test(name)) throw new AppError("access-refused", { why: "name-is-list", name });
     // The shell neither removes the quotes of a Chinese input method nor splits at its space.
-    if (/^[-=]|["“”‘’\u3000\uff01-\uff5e]/.test(name))
+    if (/^[-=]|["“”‘’\u3000\uff01-\uff5e]/.test(name) || /(?:^|\/)(?:CN|OU?) ?=/i.test(name))
       throw new AppError("access-refused", { why: "name-mistyped", name });
   }
 }

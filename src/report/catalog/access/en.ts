@@ -21,6 +21,8 @@ export const accessEn = {
     copy: "Source: a copy of the administrator's credentials on the node",
     sign: "Source: newly signed; only a rotation of the CA can revoke it",
   },
+  mayBeTemporary:
+    "Warning: the old lifetime is unknown. If this is temporary access and not a copy of admin.conf, use --validity instead",
   newUser: (name: string) => `User: add ${name}, because the present entry may belong to another cluster`,
   tested: "The API server accepts the new settings.",
   unchanged: "Nothing was changed.",
@@ -63,7 +65,7 @@ export const accessWords = {
           "name-invalid": `"${name}" is not a valid user or group name`,
           "name-reserved": `${name} is reserved for Kubernetes, and may grant access that you cannot withdraw`,
           "name-is-list": `"${name}" looks like a list, but would be signed as one name`,
-          "name-mistyped": `"${name}" begins with - or =, or contains a quotation mark or a full-width character`,
+          "name-mistyped": `"${name}" begins with - or =, looks like a certificate subject, or contains a quotation mark or a full-width character`,
           "reserved-group": `the certificate of context ${name} has a name that begins with system: or kubeadm:, and may grant access that you cannot withdraw`,
           "lifetime-unknown": `the certificate of context ${name} must be replaced, but its lifetime is unknown: its start date may be that of the CA`,
           "outlives-ca": `${name} exceeds the remaining lifetime of the CA, which expires on ${formatDate(notAfter)}`,
