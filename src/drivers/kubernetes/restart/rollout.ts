@@ -118,7 +118,7 @@ export async function restoreStrategy(options: RestartOptions, workload: Workloa
   const { client, pollMs = 500, timeoutMs = defaultTimeoutMs } = options;
   const controller = await readController(client, workload);
   if (controller === null) return false;
-  const state = { workload, controller };
+  const state = { workload: controller.workload, controller };
   if (hasSavedStrategy(controller)) {
     await endRecreation(options, state);
     return true;
