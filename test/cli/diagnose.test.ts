@@ -448,7 +448,7 @@ describe("the screen", () => {
       expect(out.match(/perennial /g)).toHaveLength(1);
       expect(out).toMatch(
         lang === "en"
-          ? /CONFIRMED .*\n[^]*impact [^]*intact [^]*next: /
+          ? /CONFIRMED .*\n[^]*impact [^]*intact [^]*Next: /
           : regex`${diagnoseZh.certainties.confirmed} .*\n[^]*${diagnoseZh.labels.harms} [^]*${diagnoseZh.labels.spares} [^]*${diagnoseZh.next("")}`,
       );
       expect(out).not.toMatch(/undefined|\[object/);
