@@ -297,6 +297,12 @@ describe("a Deployment whose new pod cannot be scheduled", () => {
     expect(await rollOut(message)).toEqual({ seen: new Set(["25%"]), atEnd: "25%", lack: message });
   });
 
+  it("keeps its strategy if the annotation is empty", async () => {
+    const { cluster, path, processes } = setUp({ kind: "deployments" });
+    await cluster.client.patch(path, { metadata: { annotations: { "perennial/max-unavailable": "" } } });
+    expect(await processes.restore()).toEqual([]);
+  });
+
   it("gets its strategy back after a run that was killed", async () => {
     const { cluster, path, processes } = setUp({ kind: "deployments" });
     await cluster.client.patch(path, {

@@ -123,7 +123,7 @@ export async function restoreStrategy(options: RestartOptions, workload: Workloa
     await endRecreation(options, state);
     return true;
   }
-  if (!(savedMaxUnavailable in controller.marks)) return false;
+  if ((controller.marks[savedMaxUnavailable] ?? "") === "") return false;
   if (await pollWorkload({ ...options, state, pollMs, timeoutMs }, () => tryRestoreLimit(client, workload)))
     return true;
   throw new ReasonError(makeReason("keeps-changing"));
@@ -132,8 +132,8 @@ export async function restoreStrategy(options: RestartOptions, workload: Workloa
 /** Returns false if the Deployment was changed between the read and the write. */
 async function tryRestoreLimit(client: KubeClient, workload: WorkloadName): Promise<boolean> {
   const deployment = await readController(client, workload);
-  const saved = deployment?.marks[savedMaxUnavailable];
-  if (deployment === null || saved === undefined) return true;
+  const saved = deployment?.marks[savedMaxUnavailable] ?? "";
+  if (deployment === null || saved === "") return true;
   const { metadata, spec } = strategyPatch(tryParseJsonBytes(Buffer.from(saved)), null);
   // A strategy that the user has set in the meantime is kept.
   const isOurs = deployment.maxUnavailable === temporaryMaxUnavailable;
