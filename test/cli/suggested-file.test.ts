@@ -10,7 +10,7 @@ import { runCli } from "../support/cli.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 
 describe("an entry of a cluster file", () => {
-  const node = { root: "/", name: "m1", address: "192.0.2.1", interfaces: ["192.0.2.2"] };
+  const node = { root: "/", name: "m1", address: "192.0.2.1", interfaces: ["192.0.2.2"], members: [] };
   const entry: ClusterNode = { name: "m1", address: "192.0.2.1", roles: [], reach: { kind: "local" } };
   const ssh = {
     kind: "ssh",
@@ -51,7 +51,9 @@ describe("an entry of a cluster file", () => {
   ])("with %s belongs to another cluster: %s", (_, expected, change) => {
     const { own, peers, known } = { own: entry.address, peers: ["192.0.2.8"], known: members, ...change };
     const others = peers.map((address) => ({ ...entry, name: address, address }));
-    expect(listsOtherPeers([{ ...entry, address: own }, ...others], node, known)).toBe(expected);
+    expect(listsOtherPeers([{ ...entry, address: own }, ...others], { ...node, members: known })).toBe(
+      expected,
+    );
   });
 });
 

@@ -19,15 +19,13 @@ export async function findOwnClusterFile(
   if (isAppError(node)) return null;
   for (const path of paths) {
     const entries = await orError(readEntries(path));
-    if (isAppError(entries) || listsOtherPeers(entries, node, node.members)) continue;
+    if (isAppError(entries) || listsOtherPeers(entries, node)) continue;
     if (entries.some((entry) => describesNode(entry, node))) return path;
   }
   return null;
 }
 
-async function readIdentity(
-  target: SingleNodeTarget,
-): Promise<NodeIdentity & { readonly members: readonly string[] }> {
+async function readIdentity(target: SingleNodeTarget): Promise<NodeIdentity> {
   const place = singlePlace(target);
   const { node, address, members, stored } = await withDiscovery(place, target.choice, async (discovery) => {
     const hints = await discovery.readHints(discoverClusterHints);

@@ -10,6 +10,8 @@ export interface NodeIdentity {
   readonly address: string | null;
   /** The addresses of its network interfaces. Empty for a directory. */
   readonly interfaces: readonly string[];
+  /** The hosts of its etcd cluster. */
+  readonly members: readonly string[];
 }
 
 /**
@@ -25,15 +27,11 @@ export function describesNode({ name, address, reach }: ClusterNode, node: NodeI
 
 /**
  * Checks whether a file lists other machines in place of all the node's etcd peers. `local: true` fits any machine, and the first
- * nodes of two clusters often have the same name. `members` are the hosts of the node's etcd cluster.
+ * nodes of two clusters often have the same name.
  */
-export function listsOtherPeers(
-  entries: readonly ClusterNode[],
-  node: NodeIdentity,
-  members: readonly string[],
-): boolean {
+export function listsOtherPeers(entries: readonly ClusterNode[], node: NodeIdentity): boolean {
   const own = toCanonicalIp(node.address ?? "");
-  const known = members.map(toCanonicalIp);
+  const known = node.members.map(toCanonicalIp);
   const listedOwn = toCanonicalIp(entries.find(({ name }) => name === node.name)?.address ?? "") ?? own;
   const others = entries
     .filter(
