@@ -28,7 +28,7 @@ describe("an API server with --anonymous-auth=false", needs("api-server", "opens
       live: { runtime: null },
     });
     const live = await place.live(await gatherLiveInventory(place, choice, discoverLive), {});
-    return live?.probes.checkHealth(endpoint(), "/readyz");
+    return live?.probes.checkHealth(endpoint(), "/readyz").then((failure) => failure && failure.reason);
   }
 
   function isHealthyForScript(user = "/etc/kubernetes/admin.conf kubernetes-admin"): boolean {
@@ -69,7 +69,9 @@ describe("an API server with --anonymous-auth=false", needs("api-server", "opens
   it("is healthy for a client certificate of the node, and never for an anonymous request", async () => {
     await expect.poll(checkHealth, { timeout: 180_000, interval: 500 }).toBeNull();
     expect(isHealthyForScript()).toBe(true);
-    expect(String(await openProbes().checkHealth(endpoint(), "/readyz"))).toMatch(/^\/readyz returns 401/);
+    expect(String((await openProbes().checkHealth(endpoint(), "/readyz"))?.reason)).toMatch(
+      /^\/readyz returns 401/,
+    );
     expect(isHealthyForScript("")).toBe(false);
   });
 
@@ -91,7 +93,7 @@ describe("an API server with --anonymous-auth=false", needs("api-server", "opens
       .poll(async () => String(await checkHealth()), { interval: 500 })
       .toMatch(/500: \[-\]etcd|no answer in time/);
     await expect
-      .poll(async () => String(await openProbes().checkHealth(endpoint(), "/readyz")))
+      .poll(async () => String((await openProbes().checkHealth(endpoint(), "/readyz"))?.reason))
       .toMatch(/^\/readyz returns 401/);
     expect(isHealthyForScript()).toBe(false);
   });

@@ -9,6 +9,7 @@ import { buildEnginePorts, withStores } from "../../src/app/target/engine-ports.
 import { localReaders } from "../../src/app/target/routed-store.ts";
 import { toolVersion } from "../../src/app/version.ts";
 import type { LiveFacts, LiveInventory, ServedFacts } from "../../src/core/model/cluster/live.ts";
+import { bad } from "../../src/core/model/observation.ts";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
 import { allSteps } from "../../src/core/plan/common/steps.ts";
@@ -126,7 +127,7 @@ function liveOver(root: string, apiserver: () => ServedFacts): LiveNodePorts {
       checkHealth: async () => null,
       snapshot: async () => saved,
       coldCopy: async () => saved,
-      readStatus: async () => ({ unreachable: foreignText("not asked") }),
+      readStatus: async () => ({ unreachable: bad(foreignText("not asked")) }),
       listPeers: () => Promise.reject(new Error("not simulated")),
       updatePeer: () => Promise.reject(new Error("not simulated")),
       moveLeader: async () => {},

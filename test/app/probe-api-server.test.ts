@@ -70,7 +70,7 @@ describe("the API server of k3s", () => {
 });
 
 describe("an outage on a kubeadm node", () => {
-  const unreachable: ServedFacts = { state: "unreachable", reason: foreignText("ECONNREFUSED") };
+  const unreachable: ServedFacts = { state: "bad", reason: foreignText("ECONNREFUSED") };
 
   it("names the process that fails first, and rules out certificates only if no process can hold old ones", async () => {
     const root = await controlPlane();

@@ -7,7 +7,6 @@ import { openRemoteLive } from "../../src/app/target/remote-live.ts";
 import { openSshPlace, openHostPlace } from "../../src/app/target/ssh-place.ts";
 import type { ClusterNode } from "../../src/core/model/cluster/cluster.ts";
 import type { Endpoint, LiveInventory } from "../../src/core/model/cluster/live.ts";
-import { isReason } from "../../src/core/model/reason.ts";
 import { openEtcdMember } from "../../src/drivers/etcd/etcd-member.ts";
 import { dialThrough } from "../../src/drivers/network/dial.ts";
 import { openProbes } from "../../src/drivers/network/probes.ts";
@@ -118,7 +117,9 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       const wrong = target({ serverKeys: ["00".repeat(32)] });
       const direct = openEtcdMember("/");
       expect(await made.live.etcd.checkHealth(wrong)).toEqual(await direct.checkHealth(wrong));
-      expect(await made.live.etcd.checkHealth(target({ identity: null }))).toSatisfy(isReason);
+      expect(await made.live.etcd.checkHealth(target({ identity: null }))).toMatchObject({
+        state: "unknown",
+      });
     });
 
     it("reports a refused connection like a direct probe, and falls back to the next endpoint", async () => {
@@ -210,7 +211,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
     it("transfer leadership", async () => {
       const read = async (index: number) => {
         const answer = await made.live.etcd.readStatus(target(index));
-        if ("unreachable" in answer) throw new Error(String(answer.unreachable));
+        if ("unreachable" in answer) throw new Error(String(answer.unreachable.reason));
         return answer;
       };
       const readings = await Promise.all([0, 1, 2].map(read));
@@ -261,9 +262,12 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       ];
       const ends = [
         null,
-        "/readyz is answered with 500: [-]etcd failed",
-        "/readyz returns 401, and no client certificate on this node is accepted",
-        "/readyz is not answered: ECONNREFUSED",
+        { state: "bad", reason: "/readyz is answered with 500: [-]etcd failed" },
+        {
+          state: "unknown",
+          reason: "/readyz returns 401, and no client certificate on this node is accepted",
+        },
+        { state: "bad", reason: "/readyz is not answered: ECONNREFUSED" },
       ];
       for (const [index, endpoint] of endpoints.entries()) {
         expect(await made.live.probes.checkHealth(endpoint, "/readyz")).toEqual(ends[index]);
@@ -274,13 +278,18 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
     it("time out at the deadline if they do not respond", async () => {
       const quick = openProbes({ deadlineMs: 300, dial: dialThrough(made.host) });
       expect(await quick.served(await silent())).toEqual({
-        state: "unreachable",
+        state: "unknown",
+        isSilent: true,
         reason: "no answer in time",
       });
-      expect(await quick.checkHealth(await silent(), "/x")).toEqual("/x is not answered: no answer in time");
+      expect(await quick.checkHealth(await silent(), "/x")).toEqual({
+        state: "unknown",
+        isSilent: true,
+        reason: "/x is not answered: no answer in time",
+      });
       const aborted = AbortSignal.abort("SIGTERM");
       expect(await made.live.probes.served(await silent(), aborted)).toEqual({
-        state: "unreachable",
+        state: "unknown",
         reason: "interrupted",
       });
     });
@@ -299,7 +308,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       const other = await makeAuthority("kubernetes", "ECDSA-P256", years);
       const write = (authority: LabPair) =>
         made.live.api.writeFailure({ ...proof, kubeconfig: kubeconfig(authority, pairs.admin) });
-      expect(String(await write(other))).toMatch(/certificate/);
+      expect(String((await write(other))?.reason)).toMatch(/certificate/);
       expect(requests).toEqual([]);
       expect(await write(pairs.ca)).toBeNull();
       expect(requests).toEqual(["POST", "DELETE"]);

@@ -152,9 +152,7 @@ describe("the certificate that such a node serves", () => {
     const served = servedWith(leaf);
     const localListeners: Pick<Probes, "served"> = {
       served: async ({ port }) =>
-        Promise.resolve(
-          port === 6443 ? served : { state: "unreachable", reason: foreignText("ECONNREFUSED") },
-        ),
+        Promise.resolve(port === 6443 ? served : { state: "bad", reason: foreignText("ECONNREFUSED") }),
     };
     const facts = await factsOf(root);
     const state = await probeReadOnlyNode(facts, "node", localListeners);

@@ -7,13 +7,13 @@ import { fetchCondaPackage } from "../../scripts/conda.mjs";
 import { findProgram } from "../../scripts/programs.mjs";
 import { systemPorts } from "../../src/app/target/engine-ports.ts";
 import type { MemberStatus } from "../../src/core/model/cluster/quorum.ts";
+import { isEtcdDenial } from "../../src/core/model/etcd-denial.ts";
 import type { EtcdAccess } from "../../src/core/model/plan/live-step.ts";
 import { isReason } from "../../src/core/model/reason.ts";
 import { etcdAccess } from "../../src/core/plan/common/etcd-access.ts";
 import * as shell from "../../src/core/shell/shell.gen.ts";
 import { openEtcdMember } from "../../src/drivers/etcd/etcd-member.ts";
 import type { EtcdTarget } from "../../src/engine/ports/live.ts";
-import { isEtcdDenial } from "../../src/engine/steps/processes/etcd-denial.ts";
 import { withEtcdTarget } from "../../src/engine/steps/processes/etcd-target.ts";
 import { choice, controlPlane, nodeAt, pki } from "../support/control-plane.ts";
 import { errorOf } from "../support/errors.ts";
@@ -81,7 +81,7 @@ describe.each(releases)("etcd $version", byDefault, ({ version, fetch }) => {
 
   async function readStatus(index: number, isCaExternal = false): Promise<MemberStatus> {
     const answer = await query(index, (target) => client.readStatus(target), isCaExternal);
-    if ("unreachable" in answer) throw new Error(String(answer.unreachable));
+    if ("unreachable" in answer) throw new Error(String(answer.unreachable.reason));
     return answer;
   }
 
@@ -248,8 +248,8 @@ describe.each(releases)("etcd $version", byDefault, ({ version, fetch }) => {
         query(0, (target) => client.checkHealth(target)),
         readStatus(0),
       ]);
-      expect(problem).toSatisfy(isReason);
-      expect(status.readFailure).toSatisfy(isReason);
+      expect(problem?.reason).toSatisfy(isReason);
+      expect(status.readFailure?.reason).toSatisfy(isReason);
       expect(status.alarms).toBeNull();
       expect(status.members).toHaveLength(3);
       expect(isHealthyForScript(portOf(0), made.bin)).toBe(false);

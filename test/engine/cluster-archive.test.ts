@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
+import { bad } from "../../src/core/model/observation.ts";
 import type { ArchivedCluster, ArchiveStep, Plan } from "../../src/core/model/plan/plan.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
 import { allSteps } from "../../src/core/plan/common/steps.ts";
@@ -215,7 +216,7 @@ describe("an encrypted archive of several nodes", () => {
           etcd: {
             ...live.etcd,
             readStatus: async (...words) =>
-              isSaved ? live.etcd.readStatus(...words) : { unreachable: foreignText("no answer") },
+              isSaved ? live.etcd.readStatus(...words) : { unreachable: bad(foreignText("no answer")) },
             coldCopy: async () => ({ bytes: 2, sha256: "c0", hasV2Data: false }),
             copied: async (directory, sha256) => {
               requests.push(`${node} ${directory.replace(/runs\/[^/]+/, "runs/RUN")} ${sha256}`);

@@ -3,6 +3,7 @@ import { parseKubeconfig } from "../../src/core/formats/kubeconfig.ts";
 import type { Endpoint, ServedFacts } from "../../src/core/model/cluster/live.ts";
 import type { MemberReading } from "../../src/core/model/cluster/quorum.ts";
 import { AppError } from "../../src/core/model/errors.ts";
+import { bad, type Bad } from "../../src/core/model/observation.ts";
 import type { Redirect } from "../../src/core/model/plan/reconfiguration.ts";
 import { type Reason, foreignText } from "../../src/core/model/reason.ts";
 import { type Certificate, parseCertificate } from "../../src/core/pki/certificate.ts";
@@ -283,14 +284,14 @@ export class MemoryLive {
           const found = [...this.components.values()].find(({ consumer }) =>
             [consumer.healthPort, consumer.port].includes(port),
           );
-          return toReason(found ? this.findHealthFailure(found) : "ECONNREFUSED");
+          return toFailure(found ? this.findHealthFailure(found) : "ECONNREFUSED");
         },
       },
       etcd: {
         checkHealth: async (target, signal) => {
           guard();
           if (signal?.aborted) throw signal.reason;
-          return toReason(this.findEtcdFailure(target));
+          return toFailure(this.findEtcdFailure(target));
         },
         snapshot: async (target, file) => {
           requested("snapshot", file);
@@ -331,7 +332,7 @@ export class MemoryLive {
         writeFailure: async ({ kubeconfig, user }) => {
           requested("write", user);
           this.note("write");
-          return toReason(this.writeFailure(kubeconfig, user));
+          return toFailure(this.writeFailure(kubeconfig, user));
         },
         // A single node has no other nodes to wait for.
         nodeReports: async () => ({ nodes: [] }),
@@ -490,8 +491,7 @@ export class MemoryLive {
       component?.consumer.listeners?.get(port) ??
       component?.consumer.files.find((file) => life?.loaded.has(file));
     const leaf = life?.loaded.get(path ?? "");
-    if (!leaf || component?.behaviour.isMute)
-      return { state: "unreachable", reason: foreignText("ECONNREFUSED") };
+    if (!leaf || component?.behaviour.isMute) return { state: "bad", reason: foreignText("ECONNREFUSED") };
     const { serialHex, notAfter } = leaf;
     return {
       state: "served",
@@ -548,8 +548,8 @@ export class MemoryLive {
   /** Returns the status of a single-member etcd cluster. */
   private reading(target: EtcdTarget): MemberReading["answer"] {
     const fault = this.dialFault(target);
-    if (fault !== null) return { unreachable: foreignText(fault) };
-    const readFailure = toReason(this.findEtcdFailure(target));
+    if (fault !== null) return { unreachable: bad(foreignText(fault)) };
+    const readFailure = toFailure(this.findEtcdFailure(target));
     return {
       clusterId: "1",
       memberId: "1",
@@ -611,6 +611,10 @@ export function firstCertificate(bytes: Uint8Array): Certificate {
   return parseCertificate(block.der);
 }
 
-export function toReason(failure: string | null): Reason | null {
+function toReason(failure: string | null): Reason | null {
   return failure === null ? null : foreignText(failure);
+}
+
+export function toFailure(text: string | null): Bad | null {
+  return text === null ? null : bad(foreignText(text));
 }

@@ -18,7 +18,7 @@ import type {
 import type { StateDirectory } from "../../src/engine/ports/state.ts";
 import type { WritableStore } from "../../src/engine/ports/store.ts";
 import type { RunEvent } from "../../src/engine/run/events.ts";
-import { type MemoryLive, toReason } from "./memory-live.ts";
+import { type MemoryLive, toFailure } from "./memory-live.ts";
 import { Crash, type MemoryProcess, MemoryWorld, type ProcessOptions, toolVersion } from "./memory-world.ts";
 
 export const clusterName = "tiny";
@@ -228,7 +228,7 @@ export class ManyWorld {
   private openLive(node: string, guard: () => void): LiveNodePorts {
     const base = this.live(node).openPort(guard);
     const checkHealth: EtcdMember["checkHealth"] = async (target, signal) =>
-      (await base.etcd.checkHealth(target, signal)) ?? toReason(this.findEtcdFailure(node));
+      (await base.etcd.checkHealth(target, signal)) ?? toFailure(this.findEtcdFailure(node));
     return {
       ...base,
       processes: {
@@ -244,7 +244,7 @@ export class ManyWorld {
         ...base.etcd,
         checkHealth,
         listPeers: async (target) => {
-          const failure = await checkHealth(target);
+          const failure = (await checkHealth(target))?.reason ?? null;
           const peers = this.masters.map((name, index) => ({
             id: String(index + 1),
             peerUrls: this.live(name).peerUrls,
@@ -252,7 +252,7 @@ export class ManyWorld {
           return failure ? { failure } : { peers };
         },
         updatePeer: async (target, { id, peerUrls }) => {
-          const failure = await checkHealth(target);
+          const failure = (await checkHealth(target))?.reason ?? null;
           if (failure === null) this.live(this.masters[Number(id) - 1]!).peerUrls = peerUrls;
           return failure;
         },
@@ -331,7 +331,7 @@ export class ManyWorld {
     const leader = this.elect();
     const isHealthy = this.healthyMembers().includes(node);
     const idOf = (name: string): string => String(this.masters.indexOf(name) + 1);
-    const readFailure = toReason(this.findEtcdFailure(node)) ?? (isHealthy ? null : foreignText("no leader"));
+    const readFailure = toFailure(this.findEtcdFailure(node) ?? (isHealthy ? null : "no leader"));
     return this.twist(
       {
         ...own,

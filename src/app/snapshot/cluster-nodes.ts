@@ -3,6 +3,7 @@
 import type { ObservationResult } from "../../core/model/checks/verification.ts";
 import type { ClusterDraft, SourcedValue, ClusterSource } from "../../core/model/cluster/cluster-draft.ts";
 import type { RegisteredNode } from "../../core/model/cluster/registered-node.ts";
+import { isFailure } from "../../core/model/observation.ts";
 import { parseAddress } from "../../core/model/parse-address.ts";
 import { etcdAccess } from "../../core/plan/common/etcd-access.ts";
 import { findReadinessApis } from "../../core/plan/common/readiness.ts";
@@ -85,7 +86,7 @@ async function findMembers(
     );
     return { members, noMemberList: null };
   }
-  const noMemberList = listed.state === "failed" ? { reason: listed.reason } : "files-only";
+  const noMemberList = isFailure(listed) ? { reason: listed.reason } : "files-only";
   return { members: inManifest, noMemberList };
 }
 

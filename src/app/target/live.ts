@@ -10,7 +10,9 @@ import type {
   ProcessSlot,
   ServedFacts,
 } from "../../core/model/cluster/live.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
+import { type Failure, bad, unknown } from "../../core/model/observation.ts";
 import { isExpired } from "../../core/model/pki/validity.ts";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
 import { openEtcdMember } from "../../drivers/etcd/etcd-member.ts";
@@ -155,18 +157,25 @@ async function readProcessFacts(
     health.form === "http"
       ? probes.checkHealth(health.endpoint, health.path)
       : health.form === "supervisor"
-        ? (processes.describeWait?.(consumer) ?? null)
+        ? checkSupervisor(processes, consumer)
         : null;
   // The result is not awaited for a process that is not running, so the probe can outlive the files that it reads.
   healthResult?.catch(() => {});
   const found = await observe(processes, consumer);
-  return { consumer, ...found, healthFailure: found.state === "running" ? await healthResult : null };
+  return { consumer, ...found, ...(found.state === "running" && { healthFailure: await healthResult }) };
 }
 
-async function observe(
-  processes: NodeProcesses,
-  consumer: string,
-): Promise<Omit<ProcessFacts, "consumer" | "healthFailure">> {
+async function checkSupervisor(processes: NodeProcesses, consumer: string): Promise<Failure | null> {
+  try {
+    const reason = await processes.describeWait?.(consumer);
+    return reason ? bad(reason) : null;
+  } catch (error) {
+    if (!isAppError(error)) throw error;
+    return unknown(toFailureReason(error));
+  }
+}
+
+async function observe(processes: NodeProcesses, consumer: string): Promise<Omit<ProcessFacts, "consumer">> {
   try {
     const { instances, through, isOff, hasFailed, container } = await processes.observe(consumer);
     const running = instances.find(({ state }) => state === "running");
@@ -177,12 +186,18 @@ async function observe(
       state,
       through,
       startedAt: (running ?? newest)?.startedAt ?? null,
+      healthFailure: null,
       startability,
       ...(container && { container }),
       ...(hasFailed && { hasFailed }),
     };
   } catch (error) {
     if (!isAppError(error)) throw error;
-    return { state: "unknown", through: error.code, startedAt: null };
+    return {
+      state: "unknown",
+      through: error.code,
+      startedAt: null,
+      healthFailure: unknown(toFailureReason(error)),
+    };
   }
 }

@@ -6,11 +6,13 @@ import { dirname, join } from "node:path";
 import type { MemberReading, MemberStatus } from "../../core/model/cluster/quorum.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError, isAppError, orError } from "../../core/model/errors.ts";
-import { type Reason, makeReason } from "../../core/model/reason.ts";
+import type { Failure } from "../../core/model/observation.ts";
+import { makeReason } from "../../core/model/reason.ts";
 import type { DataSize, EtcdMember, SavedEtcdData } from "../../engine/ports/live.ts";
 import { writeFailed } from "../files/directory-handles.ts";
 import type { Dial } from "../network/dial.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
+import { classifyEtcdError } from "./classify-etcd-error.ts";
 import { listColdCopyFiles as listColdFiles } from "./etcd-cold-copy.ts";
 import { requestSequentially, requestHedged } from "./etcd-endpoints.ts";
 import { type Etcd, type EtcdOptions, writeVerifiedSnapshot } from "./etcd.ts";
@@ -69,7 +71,7 @@ export function openEtcdMember(dataRoot: string, remote?: RemoteEtcdAccess): Etc
         requestSequentially(target, within(getDeadlineMs("etcdRequest")), (etcd) =>
           etcd.memberUpdate(BigInt(id), peerUrls, withSignal(signal)),
         ),
-      ),
+      ).then((failure) => failure?.reason ?? null),
     size: remote?.size ?? ((dataDirectory) => sizeOf(join(dataRoot, dataDirectory))),
     coldCopy:
       remote?.coldCopy ??
@@ -82,7 +84,7 @@ async function readMember(query: () => Promise<MemberReading["answer"]>): Promis
   try {
     return await query();
   } catch (error) {
-    if (isAppError(error)) return { unreachable: toFailureReason(error) };
+    if (isAppError(error)) return { unreachable: classifyEtcdError(error) };
     throw error;
   }
 }
@@ -283,12 +285,12 @@ async function alarmsOf(
 }
 
 /** Runs an etcd request and returns the reason if it fails. Returns null on success. */
-async function captureFailure(send: () => Promise<unknown>): Promise<Reason | null> {
+async function captureFailure(send: () => Promise<unknown>): Promise<Failure | null> {
   try {
     await send();
     return null;
   } catch (error) {
-    if (isAppError(error)) return toFailureReason(error);
+    if (isAppError(error)) return classifyEtcdError(error);
     throw error;
   }
 }

@@ -1,9 +1,9 @@
 // Lists the members of an etcd cluster, as reported by the node's own member.
 import type { ObservationResult } from "../../core/model/checks/verification.ts";
-import { toFailureReason } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { EtcdTarget } from "../../engine/ports/live.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
+import { classifyEtcdError } from "./classify-etcd-error.ts";
 import { requestHedged } from "./etcd-endpoints.ts";
 
 export interface ListedMember {
@@ -12,7 +12,7 @@ export interface ListedMember {
   readonly peerUrls: readonly string[];
 }
 
-/** Lists the members of the etcd cluster. Returns a `failed` result instead of throwing if the query fails. */
+/** Lists the members of the etcd cluster. Returns the failure instead of throwing if the query fails. */
 export async function listEtcdMembers(
   target: EtcdTarget,
   signal: AbortSignal,
@@ -23,7 +23,7 @@ export async function listEtcdMembers(
     );
     return { state: "seen", value: members.map(({ name, peerUrls }) => ({ name, peerUrls })) };
   } catch (error) {
-    if (isAppError(error)) return { state: "failed", reason: toFailureReason(error) };
+    if (isAppError(error)) return classifyEtcdError(error);
     throw error;
   }
 }

@@ -17,7 +17,8 @@ import {
 } from "node:tls";
 import type { Endpoint, ServedFacts } from "../../core/model/cluster/live.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import { type Reason, makeReason } from "../../core/model/reason.ts";
+import { type Failure, bad, unknown } from "../../core/model/observation.ts";
+import { makeReason } from "../../core/model/reason.ts";
 import { type Certificate, parseCertificate } from "../../core/pki/certificate.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { formatName, parseName } from "../../core/pki/names.ts";
@@ -26,7 +27,7 @@ import { getDeadlineMs } from "../system/deadlines.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
 import { type Dial, tlsOver } from "./dial.ts";
 import { anyCertificate, readPresentedChain } from "./presented-chain.ts";
-import { describeRequestError } from "./request-error.ts";
+import { classifyRequestError } from "./request-error.ts";
 
 const bodyLimit = 4096;
 const healthAttempts = 3;
@@ -78,7 +79,7 @@ async function served(
   { deadlineMs, dial }: ProbeTransport,
   signal: AbortSignal | undefined,
 ): Promise<ServedFacts> {
-  if (signal?.aborted === true) return { state: "unreachable", reason: makeReason("probe-interrupted") };
+  if (signal?.aborted === true) return unknown(makeReason("probe-interrupted"));
   const options: ConnectionOptions = {
     // The caller compares the certificate with the expected one.
     ...anyCertificate,
@@ -93,9 +94,9 @@ async function served(
     return await leafShown(socket, { deadline, either });
   } catch (error) {
     const isOver: boolean = signal?.aborted ?? false;
-    if (isOver) return { state: "unreachable", reason: makeReason("probe-interrupted") };
+    if (isOver) return unknown(makeReason("probe-interrupted"));
     if (!isAppError(error)) throw error;
-    return { state: "unreachable", reason: describeRequestError(error) };
+    return classifyRequestError(error);
   }
 }
 
@@ -133,7 +134,7 @@ async function leafShown(
     const [leaf = new Uint8Array()] = await readPresentedChain(socket);
     return factsOf(leaf);
   } catch (error) {
-    return { state: "unreachable", reason: describeRequestError(error, deadline) };
+    return classifyRequestError(error, deadline);
   } finally {
     either.removeEventListener("abort", interrupt);
     socket.destroy();
@@ -142,7 +143,7 @@ async function leafShown(
 
 function factsOf(der: Uint8Array): ServedFacts {
   const leaf = leafOf(der);
-  if (leaf === null) return { state: "unreachable", reason: makeReason("peer-certificate-unparsable") };
+  if (leaf === null) return bad(makeReason("peer-certificate-unparsable"));
   return {
     state: "served",
     serialHex: leaf.serialHex,
@@ -179,7 +180,7 @@ async function findHealthProblem(
   { clients, ...request }: HealthRequest & Pick<ProbesOptions, "clients">,
   transport: ProbeTransport,
   signal: AbortSignal | undefined,
-): Promise<Reason | null> {
+): Promise<Failure | null> {
   let result = await checkHealth(request, transport, signal);
   if (!result.isRejected || clients === undefined || request.endpoint.scheme !== "https")
     return result.problem;
@@ -204,7 +205,7 @@ function loadPair({ certificatePem, keyPem }: ClientPair): SecureContext | null 
 }
 
 interface HealthResult {
-  readonly problem: Reason | null;
+  readonly problem: Failure | null;
   readonly isRejected: boolean;
   /** The connection was closed before a response arrived. */
   readonly isDropped?: boolean;
@@ -239,21 +240,19 @@ async function checkOnce(
     const { status, body } = await get(stream && (async () => stream), request, either);
     if (status === 401 || status === 403)
       return {
-        problem: makeReason("no-client-accepted", { request: path, status }),
+        problem: unknown(makeReason("no-client-accepted", { request: path, status })),
         isRejected: true,
       };
-    const problem =
-      status === 200
-        ? null
-        : makeReason("unexpected-response", {
-            request: path,
-            response: `${status}${firstFailedCheck(body)}`,
-          });
-    return { problem, isRejected: false };
+    if (status === 200) return { problem: null, isRejected: false };
+    const response = `${status}${firstFailedCheck(body)}`;
+    const reason = makeReason("unexpected-response", { request: path, response });
+    // A throttled request has run no check.
+    return { problem: status === 429 ? unknown(reason) : bad(reason), isRejected: false };
   } catch (error) {
     const isDropped = error instanceof Error && "code" in error && error.code === "ECONNRESET";
+    const failure = classifyRequestError(error, deadline);
     return {
-      problem: makeReason("no-response", { request: path, cause: describeRequestError(error, deadline) }),
+      problem: { ...failure, reason: makeReason("no-response", { request: path, cause: failure.reason }) },
       isRejected: false,
       isDropped,
     };

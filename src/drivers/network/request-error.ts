@@ -1,4 +1,6 @@
 // Describes a failed request to a server, for health reports.
+import { isServerEvidence } from "../../core/model/classify-error.ts";
+import type { Failure } from "../../core/model/observation.ts";
 import { type Reason, ReasonError, foreignText, makeReason } from "../../core/model/reason.ts";
 import { errnoOf } from "../system/errno.ts";
 import { dialFailure } from "./dial.ts";
@@ -13,4 +15,11 @@ export function describeRequestError(error: unknown, deadline?: AbortSignal): Re
   return foreignText(
     errnoOf(error) ?? (error instanceof Error ? shortenTlsMessage(error.message) : "unknown"),
   );
+}
+
+/** Classifies a failed request. `deadline` is the timeout for the listener's response. */
+export function classifyRequestError(error: unknown, deadline?: AbortSignal): Failure {
+  const reason = describeRequestError(error, deadline);
+  if (deadline?.aborted === true) return { state: "unknown", reason, isSilent: true };
+  return { state: isServerEvidence(error) ? "bad" : "unknown", reason };
 }

@@ -6,6 +6,7 @@ import type { Endpoint, ServedFacts } from "../../core/model/cluster/live.ts";
 import type { AddressProbe } from "../../core/model/cluster/moved-node.ts";
 import type { MemberReading } from "../../core/model/cluster/quorum.ts";
 import type { NodeReport } from "../../core/model/cluster/readiness.ts";
+import type { Failure } from "../../core/model/observation.ts";
 import type { Redirect } from "../../core/model/plan/reconfiguration.ts";
 import type { Reason } from "../../core/model/reason.ts";
 import type { Snapshot } from "../../core/model/run/run.ts";
@@ -60,7 +61,7 @@ export interface Probes {
    * Returns null when a GET of `path` returns 200, otherwise the reason. After 401 or 403 the request is repeated with the node's
    * client certificates. The server is not verified, and no secret is sent.
    */
-  checkHealth(endpoint: Endpoint, path: string, signal?: AbortSignal): Promise<Reason | null>;
+  checkHealth(endpoint: Endpoint, path: string, signal?: AbortSignal): Promise<Failure | null>;
 }
 
 /**
@@ -92,7 +93,7 @@ export interface EtcdMember {
   /** Sets a member's peer URLs. Returns null on success, otherwise the reason. */
   updatePeer(target: EtcdTarget, peer: EtcdPeer, signal?: AbortSignal): Promise<Reason | null>;
   /** Checks health with a linearizable read. Returns null on success, otherwise the reason. */
-  checkHealth(target: EtcdTarget, signal?: AbortSignal): Promise<Reason | null>;
+  checkHealth(target: EtcdTarget, signal?: AbortSignal): Promise<Failure | null>;
   /**
    * Streams a snapshot into `file` (absolute path, mode 0600), syncs it, reads it back and verifies its embedded checksum.
    * @throws AppError `snapshot-failed`, `endpoint-unreachable`, `rpc-failed`
@@ -140,7 +141,7 @@ export interface ApiServer {
    * Creates and deletes an object with the kubeconfig's credentials. Returns null if both succeed, otherwise the reason. The
    * server's certificate must be signed by the CA in the kubeconfig.
    */
-  writeFailure(request: WriteCheckRequest, signal?: AbortSignal): Promise<Reason | null>;
+  writeFailure(request: WriteCheckRequest, signal?: AbortSignal): Promise<Failure | null>;
   /**
    * Returns the status of all nodes, or of one; an unknown node gives an empty list. A failed request is returned as `failure`.
    */

@@ -12,6 +12,7 @@ import {
   chooseNextLeader,
 } from "../../../src/core/checks/nodes/quorum.ts";
 import type { MemberReading, MemberStatus } from "../../../src/core/model/cluster/quorum.ts";
+import { bad, unknown } from "../../../src/core/model/observation.ts";
 import { foreignText, makeReason } from "../../../src/core/model/reason.ts";
 
 function status(id: number, voters: number, change: Partial<MemberStatus> = {}): MemberStatus {
@@ -39,7 +40,7 @@ function cluster(voters: number, changes: Readonly<Record<number, Partial<Member
   return Array.from({ length: voters }, (_, index): MemberReading => {
     const change = changes[index + 1];
     const node = `m${index + 1}`;
-    if (change === "down") return { node, answer: { unreachable: foreignText("refused") } };
+    if (change === "down") return { node, answer: { unreachable: bad(foreignText("refused")) } };
     return { node, answer: status(index + 1, voters, change) };
   });
 }
@@ -50,7 +51,7 @@ function codes(objections: readonly { readonly code: string }[]): readonly strin
 
 describe("the quorum", () => {
   it("is not known to be lost while members behind a refused tunnel could form it", () => {
-    const refused = { node: "m3", answer: { unreachable: makeReason("ssh-forwarding-disabled") } };
+    const refused = { node: "m3", answer: { unreachable: unknown(makeReason("ssh-forwarding-disabled")) } };
     expect(lacksEtcdQuorum(cluster(3, { 2: "down" }).with(2, refused))).toBe(false);
     expect(lacksEtcdQuorum(cluster(3, { 1: "down", 2: "down" }).with(2, refused))).toBe(true);
   });
@@ -79,9 +80,9 @@ describe("the quorum", () => {
   it("does not count a member that responds but has no leader or cannot serve a read", () => {
     const without = { leaderId: null };
     expect(lacksEtcdQuorum(cluster(3, { 1: without, 2: without, 3: without }))).toBe(true);
-    expect(lacksEtcdQuorum(cluster(3, { 1: { readFailure: foreignText("timed out") }, 2: without }))).toBe(
-      true,
-    );
+    expect(
+      lacksEtcdQuorum(cluster(3, { 1: { readFailure: bad(foreignText("timed out")) }, 2: without })),
+    ).toBe(true);
     expect(lacksEtcdQuorum(cluster(3, { 1: without }))).toBe(false);
   });
 });
@@ -94,7 +95,7 @@ describe("stability", () => {
   it.each([
     ["member-unreachable", { 2: "down" as const }],
     ["no-leader", { 2: { leaderId: null } }],
-    ["member-unhealthy", { 2: { readFailure: foreignText("etcdserver: request timed out") } }],
+    ["member-unhealthy", { 2: { readFailure: bad(foreignText("etcdserver: request timed out")) } }],
     ["member-unhealthy", { 2: { errors: ["NOSPACE"] } }],
     ["leaders-differ", { 2: { leaderId: "3" } }],
     ["terms-differ", { 2: { raftTerm: "5" } }],
@@ -188,8 +189,8 @@ function readingOf(state: readonly ("up" | "hung" | "down")[]): readonly MemberR
   const leader = up >= quorumSize(voters) ? String(state.indexOf("up") + 1) : null;
   return state.map((each, index) => {
     const node = `m${index + 1}`;
-    if (each === "down") return { node, answer: { unreachable: foreignText("refused") } };
-    const readFailure = each === "hung" || leader === null ? foreignText("timed out") : null;
+    if (each === "down") return { node, answer: { unreachable: bad(foreignText("refused")) } };
+    const readFailure = each === "hung" || leader === null ? bad(foreignText("timed out")) : null;
     return { node, answer: status(index + 1, voters, { leaderId: leader, readFailure }) };
   });
 }

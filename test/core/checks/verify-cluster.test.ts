@@ -6,6 +6,7 @@ import {
   buildEtcdReport,
 } from "../../../src/core/checks/verify/cluster.ts";
 import type { MemberReading, MemberStatus } from "../../../src/core/model/cluster/quorum.ts";
+import { bad } from "../../../src/core/model/observation.ts";
 import { foreignText } from "../../../src/core/model/reason.ts";
 
 const members = ["1", "2", "3"].map((id) => ({ id, name: `m${id}`, isLearner: false }));
@@ -30,7 +31,7 @@ function member(id: string, changed: Partial<MemberStatus> = {}): MemberReading 
   };
 }
 
-const away: MemberReading = { node: "m3", answer: { unreachable: foreignText("no route") } };
+const away: MemberReading = { node: "m3", answer: { unreachable: bad(foreignText("no route")) } };
 
 function reported(readings: readonly MemberReading[]): unknown {
   return etcdClusterFindings(readings).map(({ severity, params }) => [
@@ -56,11 +57,11 @@ describe("the members of one cluster", () => {
     expect(etcdClusterProofs([member("1"), member("2"), away])).toMatchObject([
       { outcome: "failed", evidence: { healthy: 2, voters: 3 } },
     ]);
-    expect(buildEtcdReport([away], "m3")).toEqual({ state: "failed", reason: "no route" });
+    expect(buildEtcdReport([away], "m3")).toEqual({ state: "bad", reason: "no route" });
   });
 
   it("are critical without quorum or when split into two clusters, and a warning when one lags", () => {
-    const lost = { leaderId: null, readFailure: foreignText("timeout") };
+    const lost = { leaderId: null, readFailure: bad(foreignText("timeout")) };
     expect(reported([member("1"), member("2", lost), away])).toEqual([["critical", ["too-few-voters"]]]);
     expect(reported([member("1"), member("2"), member("3", { clusterId: "8" })])).toEqual([
       ["critical", ["clusters-differ"]],

@@ -6,6 +6,7 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { fileAddress } from "../../../src/core/model/address.ts";
 import type { Startability } from "../../../src/core/model/cluster/live.ts";
 import { attempt } from "../../../src/core/model/errors.ts";
+import { bad } from "../../../src/core/model/observation.ts";
 import { encodeRefusal } from "../../../src/core/model/plan/encode-refusal.ts";
 import type { RestartStep, VerifyLiveStep, SnapshotStep } from "../../../src/core/model/plan/live-step.ts";
 import type { Plan, RenewRequest } from "../../../src/core/model/plan/plan.ts";
@@ -511,10 +512,10 @@ describe("the digest", () => {
       withProcess(base.expired, { consumer: "kube-scheduler", through: "docker" }),
       withProcess(base.expired, {
         consumer: "kube-apiserver",
-        healthFailure: foreignText("/readyz is not answered"),
+        healthFailure: bad(foreignText("/readyz is not answered")),
       }),
       withServed(base.expired, endpoint, { serialHex: "0abc" }),
-      withServed(base.expired, endpoint, { state: "unreachable", reason: foreignText("ECONNREFUSED") }),
+      withServed(base.expired, endpoint, { state: "bad", reason: foreignText("ECONNREFUSED") }),
       { ...base.expired, facts: { ...base.expired.facts, at: late + 3 * day } },
     ];
     expect(others.map((each) => planOf(each).digest)).toEqual(others.map(() => digest));

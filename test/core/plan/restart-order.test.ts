@@ -1,5 +1,6 @@
 // Which restarts a plan needs beyond the changed files, and in which order they lose no request.
 import { beforeAll, describe, expect, it } from "vitest";
+import { bad } from "../../../src/core/model/observation.ts";
 import type { Plan, RenewRequest } from "../../../src/core/model/plan/plan.ts";
 import { foreignText } from "../../../src/core/model/reason.ts";
 import { listDeferredPhases } from "../../../src/core/plan/common/defer-certificates.ts";
@@ -77,7 +78,11 @@ describe("an API server with expired certificates", () => {
 
   it("gets that time despite a failed probe only if it started before they expired", () => {
     const whenStarted = (startedAt: number): unknown => {
-      const failed = { consumer: "kube-apiserver", healthFailure: foreignText("socket hang up"), startedAt };
+      const failed = {
+        consumer: "kube-apiserver",
+        healthFailure: bad(foreignText("socket hang up")),
+        startedAt,
+      };
       return stepOf(plan(withProcess(lasting(base.expired), failed)), "kube-apiserver")?.when;
     };
     expect(whenStarted(issuedAt + day)).toBe("if-needed");

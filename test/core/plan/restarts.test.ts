@@ -3,6 +3,7 @@ import { copyFileSync } from "node:fs";
 import { beforeAll, describe, expect, it } from "vitest";
 import { findReloadSupport } from "../../../src/core/checks/restart/reloads.ts";
 import type { RestartDecision } from "../../../src/core/model/cluster/live.ts";
+import { bad, unknown } from "../../../src/core/model/observation.ts";
 import { foreignText, makeReason } from "../../../src/core/model/reason.ts";
 import { decideRestarts } from "../../../src/core/plan/common/restarts.ts";
 import { controlPlane, day, issuedAt, today, pki } from "../../support/control-plane.ts";
@@ -73,7 +74,10 @@ describe("restarts", () => {
   it("are needed for a process that reports itself unhealthy", () => {
     const healthFailure = "/readyz is answered with 500: [-]etcd failed";
     const decisions = decide(
-      withProcess(base.healthy, { consumer: "kube-apiserver", healthFailure: foreignText(healthFailure) }),
+      withProcess(base.healthy, {
+        consumer: "kube-apiserver",
+        healthFailure: bad(foreignText(healthFailure)),
+      }),
     );
     expect(reasonsOf("kube-apiserver", decisions)).toEqual([{ code: "unwell", ailment: healthFailure }]);
   });
@@ -81,7 +85,9 @@ describe("restarts", () => {
   it("give a health check timeout as the reason only if there is no other reason", () => {
     const late = withProcess(base.healthy, {
       consumer: "kube-scheduler",
-      healthFailure: makeReason("no-response", { request: "/healthz", cause: makeReason("timed-out") }),
+      healthFailure: unknown(
+        makeReason("no-response", { request: "/healthz", cause: makeReason("timed-out") }),
+      ),
     });
     expect(of("kube-scheduler", decide(late))).toBe("bounce unwell");
     expect(of("kube-scheduler", decide(late, ["scheduler.conf"]))).toBe("bounce reads-once");
@@ -156,7 +162,7 @@ describe("restarts", () => {
     // Certificates that the plan changes are compared after the run.
     expect(of("kube-apiserver", decide(other, ["apiserver"]))).toBe("await reloads");
     const silent = withServed(base.healthy, endpoint, {
-      state: "unreachable",
+      state: "bad",
       reason: foreignText("ECONNREFUSED"),
     });
     expect(of("kube-apiserver", decide(silent))).toBe("keep nothing-changes");
@@ -179,7 +185,7 @@ describe("the API server's loopback certificate", () => {
   const id = "m1/kube-apiserver/127.0.0.1:6443@apiserver-loopback-client";
   const at = (situation: FakeLiveScan, notAfter: number) => withServed(situation, id, { notAfter });
   const unseen = (situation: FakeLiveScan) =>
-    withServed(situation, id, { state: "unreachable", reason: foreignText("x") });
+    withServed(situation, id, { state: "bad", reason: foreignText("x") });
 
   it("is renewed by a restart when it expires within 30 days", () => {
     const decisions = decide(at(base.healthy, today + 30 * day));

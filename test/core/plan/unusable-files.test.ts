@@ -2,6 +2,7 @@
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { bad } from "../../../src/core/model/observation.ts";
 import type { Plan, RenewRequest } from "../../../src/core/model/plan/plan.ts";
 import { foreignText } from "../../../src/core/model/reason.ts";
 import { allSteps, listRestartSteps } from "../../../src/core/plan/common/steps.ts";
@@ -54,7 +55,7 @@ it("does not restart an API server with a mismatched key that is not selected", 
   copyFileSync(pki(root, "apiserver.key"), pki(root, "apiserver-etcd-client.key"));
   const unhealthy = withProcess(await fakeLiveScan(root), {
     consumer: "kube-apiserver",
-    healthFailure: foreignText("HTTP 500"),
+    healthFailure: bad(foreignText("HTTP 500")),
   });
 
   expect(listRestartSteps(createPlan(unhealthy, { names: ["admin.conf"] }))).toEqual([]);

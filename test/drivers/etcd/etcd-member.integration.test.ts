@@ -17,7 +17,6 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
-import { isReason } from "../../../src/core/model/reason.ts";
 import { openEtcdMember } from "../../../src/drivers/etcd/etcd-member.ts";
 import type { EtcdTarget } from "../../../src/engine/ports/live.ts";
 import type { LabPair } from "../../../src/lab/lab-issuer.ts";
@@ -79,15 +78,17 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
     const peer = { id: "peers" in listed ? listed.peers[0]!.id : "", peerUrls: ["https://127.0.0.2:2380"] };
     expect(await member.updatePeer(target(), peer)).toBeNull();
     expect(await member.listPeers(target())).toEqual({ peers: [peer] });
-    expect(await member.updatePeer(target(), { ...peer, id: "1" })).toSatisfy(isReason);
+    expect(await member.updatePeer(target(), { ...peer, id: "1" })).toMatchObject({ state: "unknown" });
   });
 
   it("is unhealthy for a client that pins another key, or whose certificate is missing or expired", async () => {
-    expect(await member.checkHealth(target({ serverKeys: ["00".repeat(32)] }))).toSatisfy(isReason);
-    expect(await member.checkHealth(target({ serverKeys: [] }))).toSatisfy(isReason);
-    expect(await member.checkHealth(target({ identity: null }))).toSatisfy(isReason);
+    expect(await member.checkHealth(target({ serverKeys: ["00".repeat(32)] }))).toMatchObject({
+      state: "unknown",
+    });
+    expect(await member.checkHealth(target({ serverKeys: [] }))).toMatchObject({ state: "unknown" });
+    expect(await member.checkHealth(target({ identity: null }))).toMatchObject({ state: "unknown" });
     const old = await clientPair(made.ca, expired);
-    expect(await member.checkHealth(target({ identity: old }))).toSatisfy(isReason);
+    expect(await member.checkHealth(target({ identity: old }))).toMatchObject({ state: "unknown" });
   });
 
   it("is queried at the next endpoint if one does not respond", async () => {
@@ -117,7 +118,7 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
       stop.abort();
       await waiting;
       setDeadlines({ etcdRequest: 100 });
-      expect(await member.checkHealth(mute)).toSatisfy(isReason);
+      expect(await member.checkHealth(mute)).toMatchObject({ state: "unknown" });
     } finally {
       for (const socket of taken) socket.destroy();
       silent.close();

@@ -86,7 +86,9 @@ async function serve(
 
 function write(endpoint: Endpoint, file = kubeconfig(), user = "kubernetes-admin", signal?: AbortSignal) {
   const proof = { kubeconfig: file, user, endpoint, name: "perennial-proof-x" };
-  return openApiServer().writeFailure(proof, signal);
+  return openApiServer()
+    .writeFailure(proof, signal)
+    .then((failure) => failure?.reason ?? null);
 }
 
 describe("a write to the API", () => {
@@ -180,7 +182,9 @@ describe("a write to the API", () => {
       .replace(base64(keyPem(made.admin)), base64(keyPem(made.other)));
     const request = { kubeconfig: Buffer.from(text), user: "kubernetes-admin", endpoint, name: "x" };
     const tunnel = new PassThrough();
-    expect(String(await openApiServer(async () => tunnel).writeFailure(request))).toMatch(/mismatch/);
+    expect(String((await openApiServer(async () => tunnel).writeFailure(request))?.reason)).toMatch(
+      /mismatch/,
+    );
     expect(tunnel.destroyed).toBe(true);
   });
 

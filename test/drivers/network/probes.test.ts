@@ -74,9 +74,9 @@ describe("the certificate presented", () => {
   it("is absent if nothing is listening or the server does not use TLS", async () => {
     const [port = 0] = await freePorts(1);
     const nobody: Endpoint = { scheme: "https", host: "127.0.0.1", port, serverName: null };
-    expect(await probes.served(nobody)).toEqual({ state: "unreachable", reason: "ECONNREFUSED" });
+    expect(await probes.served(nobody)).toEqual({ state: "bad", reason: "ECONNREFUSED" });
     const plain = await http((_, answer) => void answer.end("hello"));
-    expect(await probes.served(plain)).toMatchObject({ state: "unreachable" });
+    expect(await probes.served(plain)).toMatchObject({ state: "bad" });
   });
 
   it("times out at the deadline, regardless of what the server sends", async () => {
@@ -88,29 +88,36 @@ describe("the certificate presented", () => {
       hurried.served(await silent("\u0016\u0003\u0003\u003f\u0000")),
       hurried.checkHealth(await silent(), "/readyz"),
     ]);
-    expect(results[0]).toEqual({ state: "unreachable", reason: "no answer in time" });
-    expect(results[1]).toMatchObject({ state: "unreachable" });
-    expect(results[2]).toEqual("/readyz is not answered: no answer in time");
+    expect(results[0]).toEqual({ state: "unknown", isSilent: true, reason: "no answer in time" });
+    expect(results[1]).toMatchObject({ state: "unknown" });
+    expect(results[2]).toEqual({
+      state: "unknown",
+      isSilent: true,
+      reason: "/readyz is not answered: no answer in time",
+    });
   });
 
   it("is awaited for exactly the configured timeout", async () => {
     setDeadlines({ min: neverMs });
     const hurried = openProbes({ deadlineMs: 100 });
     expect(await hurried.served(await silent())).toEqual({
-      state: "unreachable",
+      state: "unknown",
+      isSilent: true,
       reason: "no answer in time",
     });
-    expect(await hurried.checkHealth(await silent(), "/readyz")).toEqual(
-      "/readyz is not answered: no answer in time",
-    );
+    expect(await hurried.checkHealth(await silent(), "/readyz")).toEqual({
+      state: "unknown",
+      isSilent: true,
+      reason: "/readyz is not answered: no answer in time",
+    });
   });
 
   it("is not awaited once the signal is aborted", async () => {
     const controller = new AbortController();
     const pending = probes.served(await silent(), controller.signal);
     controller.abort("SIGTERM");
-    expect(await pending).toMatchObject({ state: "unreachable" });
-    expect(await probes.served(await silent(), controller.signal)).toMatchObject({ state: "unreachable" });
+    expect(await pending).toMatchObject({ state: "unknown" });
+    expect(await probes.served(await silent(), controller.signal)).toMatchObject({ state: "unknown" });
   });
 });
 
@@ -120,23 +127,26 @@ describe("a health check", () => {
   });
 
   it.each([401, 403])("fails as inconclusive with %i", async (status) => {
-    expect(await probes.checkHealth(await answering(status), "/readyz")).toEqual(
-      `/readyz returns ${status}, and no client certificate on this node is accepted`,
-    );
+    expect(await probes.checkHealth(await answering(status), "/readyz")).toEqual({
+      state: "unknown",
+      reason: `/readyz returns ${status}, and no client certificate on this node is accepted`,
+    });
   });
 
   it.each([404, 429, 500])("fails with %i", async (status) => {
-    expect(await probes.checkHealth(await answering(status, "no\nmore"), "/healthz")).toEqual(
-      `/healthz is answered with ${status}: no`,
-    );
+    expect(await probes.checkHealth(await answering(status, "no\nmore"), "/healthz")).toEqual({
+      state: status === 429 ? "unknown" : "bad",
+      reason: `/healthz is answered with ${status}: no`,
+    });
   });
 
   it("reports the first failed check of a list", async () => {
     const body =
       "[+]ping ok\n[-]etcd failed: reason withheld\n[-]informer-sync failed\nreadyz check failed\n";
-    expect(await probes.checkHealth(await answering(503, body), "/readyz")).toEqual(
-      "/readyz is answered with 503: [-]etcd failed: reason withheld",
-    );
+    expect(await probes.checkHealth(await answering(503, body), "/readyz")).toEqual({
+      state: "bad",
+      reason: "/readyz is answered with 503: [-]etcd failed: reason withheld",
+    });
   });
 
   it("ignores the certificate's issuer and expiry, and sends no credentials", async () => {
@@ -152,7 +162,7 @@ describe("a health check", () => {
   it("supports plain HTTP", async () => {
     const endpoint = await http((_, answer) => void answer.end("ok"));
     expect(await probes.checkHealth(endpoint, "/healthz")).toBeNull();
-    expect(String(await probes.checkHealth({ ...endpoint, scheme: "https" }, "/healthz"))).toMatch(
+    expect(String((await probes.checkHealth({ ...endpoint, scheme: "https" }, "/healthz"))?.reason)).toMatch(
       /^\/healthz is not answered: /,
     );
   });
@@ -160,13 +170,18 @@ describe("a health check", () => {
   it("fails if nothing is listening or the response is truncated", async () => {
     const [port = 0] = await freePorts(1);
     const nobody: Endpoint = { scheme: "https", host: "127.0.0.1", port, serverName: null };
-    expect(await probes.checkHealth(nobody, "/readyz")).toEqual("/readyz is not answered: ECONNREFUSED");
+    expect(await probes.checkHealth(nobody, "/readyz")).toEqual({
+      state: "bad",
+      reason: "/readyz is not answered: ECONNREFUSED",
+    });
     const broken = await https(made.valid, (request, answer) => {
       answer.writeHead(200, { "content-length": "100" });
       answer.write("half");
       setImmediate(() => request.socket.destroy());
     });
-    expect(String(await probes.checkHealth(broken, "/readyz"))).toMatch(/^\/readyz is not answered: /);
+    expect(String((await probes.checkHealth(broken, "/readyz"))?.reason)).toMatch(
+      /^\/readyz is not answered: /,
+    );
   });
 });
 
@@ -202,7 +217,7 @@ describe("a health check whose connection is dropped", () => {
   });
 
   it("fails after three attempts", async () => {
-    expect(String(await probes.checkHealth(await dropping(3), "/readyz"))).toMatch(
+    expect(String((await probes.checkHealth(await dropping(3), "/readyz"))?.reason)).toMatch(
       /socket hang up|ECONNRESET/,
     );
   });

@@ -1,12 +1,12 @@
 // Refuses an address change on copies of machines that can reach their running originals.
 import { listLostAddresses } from "../../../core/checks/facts.ts";
-import { isTunnelRefusal } from "../../../core/checks/nodes/refused-tunnels.ts";
 import { hostPort } from "../../../core/model/cluster/live.ts";
 import type { AddressProbe } from "../../../core/model/cluster/moved-node.ts";
 import { distinct } from "../../../core/model/distinct.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { AddressChange, NodeMove, Replacement } from "../../../core/model/plan/reconfiguration.ts";
+import { hasReason } from "../../../core/model/reason.ts";
 import type { ReconfigurationRefusal } from "../../../core/model/reconfiguration-refusal.ts";
 import type { NodeEndpoint } from "../../../core/plan/common/planned-endpoints.ts";
 import { refuseReconfiguration } from "../../../core/plan/reconfigure/input.ts";
@@ -56,7 +56,7 @@ export async function refuseCopies(
     old.filter(({ probe }) => isFromCluster(facts, probe)),
   );
   const refused = [...old, ...used].filter(
-    ({ probe }) => probe.state === "unknown" && isTunnelRefusal(probe.reason),
+    ({ probe }) => probe.state === "unknown" && hasReason(probe.reason, "ssh-forwarding-disabled"),
   );
   if (refused.length > 0)
     throw new AppError("tunnel-refused", { nodes: distinct(refused.map(({ node }) => node)) });

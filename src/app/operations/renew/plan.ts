@@ -1,10 +1,11 @@
 // Plans a renewal, or the installation of externally signed certificates, from a snapshot.
 import type { Facts, SlotFacts } from "../../../core/checks/facts.ts";
-import { hasRefusedTunnel } from "../../../core/checks/nodes/refused-tunnels.ts";
+import { listUnknowns } from "../../../core/model/cluster/live.ts";
 import type { BatchSize, MinReady } from "../../../core/model/cluster/readiness.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, codedError, isAppError } from "../../../core/model/errors.ts";
 import type { Plan, RenewRequest } from "../../../core/model/plan/plan.ts";
+import { hasReason } from "../../../core/model/reason.ts";
 import type { ClusterPlanInput } from "../../../core/plan/common/arrange.ts";
 import { isNamed } from "../../../core/plan/common/named.ts";
 import { refuseUnreachableNode } from "../../../core/plan/common/plan-nodes.ts";
@@ -85,7 +86,11 @@ export function listPlanNeeds(
 export function withPlanFacts(snapshot: Snapshot): SnapshotWithFacts {
   const { facts, clock, authorityKey } = snapshot;
   if (facts === null) throw new AppError("refused", { refusals: unreachableNodes(snapshot) });
-  const nodes = snapshot.live.filter(hasRefusedTunnel).map(({ inventory }) => inventory.node);
+  const nodes = snapshot.live
+    .filter((live) =>
+      listUnknowns(live).some(({ failure }) => hasReason(failure.reason, "ssh-forwarding-disabled")),
+    )
+    .map(({ inventory }) => inventory.node);
   if (nodes.length > 0) throw new AppError("tunnel-refused", { nodes });
   return { ...snapshot, facts: { ...facts, ...(clock && { clock }), ...(authorityKey && { authorityKey }) } };
 }

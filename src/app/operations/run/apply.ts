@@ -1,9 +1,9 @@
 // Implements `apply`: runs a plan exactly as written. It changes no node if the preflight checks fail on any of them.
-import { isPlannedWithoutTunnels } from "../../../core/checks/nodes/refused-tunnels.ts";
 import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { Refusal } from "../../../core/model/plan/refusal.ts";
 import { makeReason } from "../../../core/model/reason.ts";
+import { isPlannedWithoutTunnels } from "../../../core/plan/common/legacy-plans.ts";
 import { notStartable } from "../../../core/plan/common/not-startable.ts";
 import { listRestartSteps, nodesOfSteps } from "../../../core/plan/common/steps.ts";
 import { refuseShortLifetimes } from "../../../core/plan/renew/short-lifetime.ts";

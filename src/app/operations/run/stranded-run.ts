@@ -1,5 +1,4 @@
 // Detects an unfinished run that failed waiting for etcd and has too few nodes for a quorum. Resuming it would fail again.
-import { hasRefusedTunnel } from "../../../core/checks/nodes/refused-tunnels.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import { refusedNames } from "../../../core/model/plan/refusal.ts";
@@ -32,9 +31,11 @@ export async function refuseStrandedRun(
       live: { processes: "probed", outsideMembers: true },
     },
   );
+  const isUnprobed = live.some(({ served }) =>
+    [...served.values()].some((one) => one.state === "unknown" && !one.isSilent),
+  );
   // A node of the plan that cannot be read or probed is reported by the run itself.
-  if (unread.length > 0 || live.some(hasRefusedTunnel) || !nodes.some(({ name }) => names.includes(name)))
-    return;
+  if (unread.length > 0 || isUnprobed || !nodes.some(({ name }) => names.includes(name))) return;
   const [refusal] = refuseMissingMembers({ live, outsideMembers });
   if (refusal !== undefined)
     throw new AppError("run-lacks-quorum", { run, members: refusedNames(refusal).join(", ") });

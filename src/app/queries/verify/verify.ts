@@ -17,6 +17,7 @@ import type { LiveFacts } from "../../../core/model/cluster/live.ts";
 import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError } from "../../../core/model/errors.ts";
+import { unknown } from "../../../core/model/observation.ts";
 import { etcdAccess, etcdClient } from "../../../core/plan/common/etcd-access.ts";
 import { decideRestarts } from "../../../core/plan/common/restarts.ts";
 import { withInCluster } from "../../../core/plan/next-step/with-in-cluster.ts";
@@ -131,7 +132,9 @@ function evaluateHealth(
 /** Returns the member status "unreachable" for each etcd node that could not be read. */
 function listAbsentMembers({ unread }: Snapshot): readonly MemberReading[] {
   return unread.flatMap(({ place: { node }, name, error }) =>
-    node?.roles.includes("etcd") ? [{ node: name, answer: { unreachable: toFailureReason(error) } }] : [],
+    node?.roles.includes("etcd")
+      ? [{ node: name, answer: { unreachable: unknown(toFailureReason(error)) } }]
+      : [],
   );
 }
 

@@ -52,7 +52,7 @@ export async function verifyApiWrite(
   const name = `perennial-verify-${Buffer.from(systemRandomness.bytes(4)).toString("hex")}`;
   const failure = await api.writeFailure({ ...proof, name }, signal);
   signal.throwIfAborted();
-  return failure === null ? { state: "seen", value: true } : { state: "failed", reason: failure };
+  return failure ?? { state: "seen", value: true };
 }
 
 /** How far back pod logs are read. Entries from before the control plane's last start are ignored too. */

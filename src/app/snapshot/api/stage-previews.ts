@@ -1,5 +1,6 @@
 // Reads the API objects that the stages of a renewal would change.
 import type { LiveFacts } from "../../../core/model/cluster/live.ts";
+import { isFailure } from "../../../core/model/observation.ts";
 import type { CopyStage, Survey } from "../../../core/model/plan/stage.ts";
 import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import { unreachedSurvey } from "../../../core/plan/copies/stage-plan.ts";
@@ -76,5 +77,9 @@ function whyDown(live: readonly LiveFacts[], node: string): Reason | null {
   const [listener] =
     own?.inventory.processes.find(({ consumer }) => consumer === "kube-apiserver")?.endpoints ?? [];
   const served = listener && own?.served.get(listener.id);
-  return served?.state === "unreachable" ? served.reason : (process?.healthFailure ?? null);
+  return served && isFailure(served)
+    ? served.reason
+    : process?.state === "running"
+      ? (process.healthFailure?.reason ?? null)
+      : null;
 }

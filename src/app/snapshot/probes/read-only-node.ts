@@ -1,6 +1,5 @@
 // Probes a node of a read-only distribution. It only fetches the certificates that the standard listeners present.
 import type { Facts } from "../../../core/checks/facts.ts";
-import { isTunnelRefusal } from "../../../core/checks/nodes/refused-tunnels.ts";
 import { isStored } from "../../../core/checks/verify/verify.ts";
 import type { RunningState } from "../../../core/model/checks/verification.ts";
 import type {
@@ -43,7 +42,7 @@ export async function probeReadOnlyNode(
       const endpoint = { scheme: "https", host: "127.0.0.1", port, serverName: null } as const;
       const served = await probes.served(endpoint);
       const id = `${node}/${consumer}/127.0.0.1:${port}`;
-      if (served.state === "served" || isTunnelRefusal(served.reason)) probed.set(id, served);
+      if (served.state !== "bad") probed.set(id, served);
       if (served.state !== "served") return [];
       const stored = [...facts.slots.values()].find(
         ({ slot, certificate }) =>

@@ -59,7 +59,7 @@ export function describeOutage(facts: Facts, probes: ApiProbes): ApiOutage {
 
 function findFailing({ inventory }: Facts, { served, etcd, isKubeletDown }: ApiProbes): string {
   if (isKubeletDown && served.state !== "served") return "kubelet";
-  if (etcd?.state === "unreachable") return "etcd";
+  if (etcd !== null && etcd.state !== "served") return "etcd";
   const { owner, processes = [] } = inventory.nodes[0] ?? {};
   const hasOwnProcess = processes.some(({ component }) => component === "kube-apiserver");
   return hasOwnProcess ? "kube-apiserver" : (owner?.unit ?? "kube-apiserver");

@@ -2,8 +2,8 @@
 import type { NodeName } from "../../model/address.ts";
 import type { MemberReading, MemberStatus, EtcdGateProblem } from "../../model/cluster/quorum.ts";
 import { distinct } from "../../model/distinct.ts";
+import type { Unknown } from "../../model/observation.ts";
 import { foreignText } from "../../model/reason.ts";
-import { hasUnknownHealth } from "./refused-tunnels.ts";
 
 /** The number of entries that a healthy member may lag behind during writes. etcd's own warning starts at 5,000. */
 const maxBehind = 1000n;
@@ -87,10 +87,16 @@ export function othersInstability(
   );
 }
 
+/** Returns why a member's health is unknown, or null if it is known. A member that reports no leader is known to be unhealthy. */
+export function findUnknownHealth({ answer }: MemberReading): Unknown | null {
+  if ("unreachable" in answer) return answer.unreachable.state === "unknown" ? answer.unreachable : null;
+  return answer.leaderId !== null && answer.readFailure?.state === "unknown" ? answer.readFailure : null;
+}
+
 /** Checks whether etcd is known to have lost its quorum, in which case stopping a member does not cause an outage. */
 export function lacksEtcdQuorum(readings: readonly MemberReading[]): boolean {
   const { healthy, voters } = countVoters(readings);
-  return healthy + readings.filter(hasUnknownHealth).length < quorumSize(voters);
+  return healthy + readings.filter((one) => findUnknownHealth(one) !== null).length < quorumSize(voters);
 }
 
 /**
@@ -156,13 +162,15 @@ function isVoter({ memberId, members }: MemberStatus): boolean {
 }
 
 function unreachable({ node, answer }: MemberReading): readonly EtcdGateProblem[] {
-  return "unreachable" in answer ? [{ code: "member-unreachable", node, reason: answer.unreachable }] : [];
+  return "unreachable" in answer
+    ? [{ code: "member-unreachable", node, reason: answer.unreachable.reason }]
+    : [];
 }
 
 function unhealthy({ node, status }: RespondingMember): readonly EtcdGateProblem[] {
   if (status.leaderId === null) return [{ code: "no-leader", node }];
   const reasons = [
-    ...(status.readFailure === null ? [] : [status.readFailure]),
+    ...(status.readFailure === null ? [] : [status.readFailure.reason]),
     ...status.errors.map(foreignText),
   ];
   return reasons.map((reason) => ({ code: "member-unhealthy", node, reason }));

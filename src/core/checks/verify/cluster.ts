@@ -3,10 +3,14 @@ import { fileAddress, type NodeName } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { EtcdReport, ObservationResult, VerificationResult } from "../../model/checks/verification.ts";
 import type { EtcdClient, MemberReading, MemberStatus, EtcdGateProblem } from "../../model/cluster/quorum.ts";
-import { makeReason } from "../../model/reason.ts";
 import { createFindingFactory } from "../finding-factory.ts";
-import { findEtcdInstability, checkEtcdQuorum, countVoters, lacksEtcdQuorum } from "../nodes/quorum.ts";
-import { hasUnknownHealth } from "../nodes/refused-tunnels.ts";
+import {
+  findEtcdInstability,
+  checkEtcdQuorum,
+  countVoters,
+  lacksEtcdQuorum,
+  findUnknownHealth,
+} from "../nodes/quorum.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {
@@ -53,8 +57,9 @@ export function etcdClusterFindings(
 /** Returns the verification result for the etcd cluster as a whole. Returns an empty list if no node runs etcd. */
 export function etcdClusterProofs(readings: readonly MemberReading[]): readonly VerificationResult[] {
   if (readings.length === 0) return [];
-  if (readings.some(hasUnknownHealth) && objectionsTo(readings).length === 0) {
-    const reason = makeReason("ssh-forwarding-disabled");
+  const [unread] = readings.flatMap((one) => findUnknownHealth(one) ?? []);
+  if (unread && objectionsTo(readings).length === 0) {
+    const { reason } = unread;
     return [{ kind: "members", subject: "etcd", outcome: "skipped", evidence: { code: "reason", reason } }];
   }
   const isHealthy = findEtcdInstability(readings).length === 0 && checkEtcdQuorum(readings).length === 0;
@@ -78,7 +83,7 @@ export function buildEtcdReport(
 ): ObservationResult<EtcdReport> {
   const response = readings.find((each) => each.node === node)?.answer;
   if (response === undefined) return { state: "skipped" };
-  if ("unreachable" in response) return { state: "failed", reason: response.unreachable };
+  if ("unreachable" in response) return response.unreachable;
   return { state: "seen", value: reported(response) };
 }
 

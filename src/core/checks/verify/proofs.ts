@@ -7,10 +7,10 @@ import type {
   ClusterScan,
 } from "../../model/checks/verification.ts";
 import type { LiveFacts, ProcessSlot, ServingEndpoint } from "../../model/cluster/live.ts";
+import { type Failure, isFailure } from "../../model/observation.ts";
 import { isExpired } from "../../model/pki/validity.ts";
 import { type Reason, foreignText, makeReason } from "../../model/reason.ts";
 import type { Facts } from "../facts.ts";
-import { isTunnelRefusal } from "../nodes/refused-tunnels.ts";
 import { classifyFailure } from "./stopped-failures.ts";
 import { isStored, shownEndpoint, storedFor } from "./verify.ts";
 
@@ -58,12 +58,12 @@ function processProof(
     return { ...proof, outcome: "proved", evidence: { code: "runs", startedAt, through, reads, old } };
   }
   const isUnseen = seen === undefined || seen.state === "unknown";
-  const reason = isUnseen ? foreignText(through) : (seen.healthFailure ?? describeState(seen.state));
+  const reason = isUnseen ? foreignText(through) : (seen.healthFailure?.reason ?? describeState(seen.state));
   // A process that no profile lists may be stopped on purpose, or be a job that has finished.
   const isIdle = isOther === true && seen?.hasFailed !== true;
   return {
     ...proof,
-    outcome: isUnseen || isIdle || isTunnelRefusal(reason) ? "skipped" : "failed",
+    outcome: isUnseen || isIdle || seen.healthFailure?.state === "unknown" ? "skipped" : "failed",
     evidence: { code: "reason", reason },
   };
 }
@@ -72,7 +72,7 @@ function servedProof(facts: Facts, live: LiveFacts, endpoint: ServingEndpoint): 
   const served = live.served.get(endpoint.id);
   const proof = { kind: "served", subject: `${endpoint.consumer} ${shownEndpoint(endpoint)}` } as const;
   if (served === undefined) return { ...proof, outcome: "skipped", evidence: notQueried };
-  if (served.state === "unreachable") return { ...proof, ...describeFailure(served.reason) };
+  if (isFailure(served)) return { ...proof, ...describeFailure(served) };
   const stored = storedFor(facts, endpoint);
   const same = stored === null ? null : isStored(stored, served);
   const { serialHex, notAfter } = served;
@@ -83,8 +83,8 @@ function servedProof(facts: Facts, live: LiveFacts, endpoint: ServingEndpoint): 
   };
 }
 
-function describeFailure(reason: Reason): Pick<VerificationResult, "outcome" | "evidence"> {
-  return { outcome: isTunnelRefusal(reason) ? "skipped" : "failed", evidence: { code: "reason", reason } };
+function describeFailure({ state, reason }: Failure): Pick<VerificationResult, "outcome" | "evidence"> {
+  return { outcome: state === "unknown" ? "skipped" : "failed", evidence: { code: "reason", reason } };
 }
 
 function toVerificationResult<T>(
@@ -98,7 +98,7 @@ function toVerificationResult<T>(
     const evidence = because === undefined ? notQueried : { ...notQueried, because };
     return { kind, subject, outcome: "skipped", evidence };
   }
-  if (observation.state === "failed") return { kind, subject, ...describeFailure(observation.reason) };
+  if (isFailure(observation)) return { kind, subject, ...describeFailure(observation) };
   const [isHealthy, evidence] = evaluate(observation.value);
   // A check that counted no items has verified nothing.
   if (evidence.code === "counted" && evidence.count === 0)

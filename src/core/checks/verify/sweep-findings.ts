@@ -4,6 +4,7 @@ import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { ObservationResult, ClusterScan } from "../../model/checks/verification.ts";
 import type { Workload } from "../../model/cluster/workload.ts";
 import { dayMs } from "../../model/duration.ts";
+import { isFailure } from "../../model/observation.ts";
 import type { Reason } from "../../model/reason.ts";
 import { createFindingFactory } from "../finding-factory.ts";
 import { classifyFailure } from "./stopped-failures.ts";
@@ -69,7 +70,7 @@ export function sweepFindings(
   { at, ...asker }: QueriedNode & { readonly at: number },
 ): readonly AnyFinding[] {
   if (sweep.state === "skipped") return [];
-  if (sweep.state === "failed") return [incomplete(asker, "nodes", sweep)];
+  if (isFailure(sweep)) return [incomplete(asker, "nodes", sweep)];
   const { nodes, containers, logs, apiBackends } = sweep.value;
   const sourceParams = asker.path === undefined ? {} : { path: asker.path, askedOn: asker.node };
   return [
@@ -118,7 +119,7 @@ function failed(
   part: ClusterScanPart,
   observation: ObservationResult<unknown> & { readonly pod?: string },
 ): readonly AnyFinding[] {
-  return observation.state === "failed" ? [incomplete(querySource, part, observation)] : [];
+  return isFailure(observation) ? [incomplete(querySource, part, observation)] : [];
 }
 
 function incomplete(

@@ -23,7 +23,6 @@ import {
 import { type Facts, isSlotExpired } from "../facts.ts";
 import { createFindingFactory } from "../finding-factory.ts";
 import { findConsumerKind } from "../nodes/consumers.ts";
-import { hasRefusedTunnel, isTunnelRefusal } from "../nodes/refused-tunnels.ts";
 import { findReloadSupport } from "../restart/reloads.ts";
 import { checkStaleProcess, describeSupervisor } from "./stale-process.ts";
 import { sweepFindings } from "./sweep-findings.ts";
@@ -86,7 +85,7 @@ export function verify(facts: Facts, running: RunningState): readonly AnyFinding
   const { node, processes } = running.live.inventory;
   const report = reporter(facts, node);
   return [
-    ...(hasRefusedTunnel(running.live)
+    ...(hasUnknownProbe(running.live)
       ? [report("sshd", "")("health-unknown", "warning", { reach: "ssh" })]
       : []),
     ...processes.flatMap((component) => [
@@ -95,7 +94,7 @@ export function verify(facts: Facts, running: RunningState): readonly AnyFinding
       ...checkStaleProcess(facts, running, component, report(component.consumer, component.manifest ?? "")),
     ]),
     ...etcdFindings(running, report("etcd", "")),
-    ...(running.write.state === "failed" && !isTunnelRefusal(running.write.reason)
+    ...(running.write.state === "bad"
       ? [
           report("kube-apiserver", "")("api-not-writable", "critical", {
             reason: running.write.reason,
@@ -156,7 +155,7 @@ function processFindings(facts: Facts, { live }: RunningState, process: ProcessS
       : [];
   if (seen === undefined || seen.state === "unknown") {
     // The runtime's socket is behind the same SSH server, which already has a finding.
-    if (hasRefusedTunnel(live)) return [];
+    if (hasUnknownProbe(live)) return [];
     // A process that listens is running. Only its start time is unknown.
     const isListening = endpoints.some(({ id }) => live.served.get(id)?.state === "served");
     return [
@@ -169,9 +168,14 @@ function processFindings(facts: Facts, { live }: RunningState, process: ProcessS
   }
   if (seen.state !== "running")
     return [report("process-down", "critical", { consumer, state: seen.state, detail: noReason, ...runBy })];
-  if (seen.healthFailure === null || isTunnelRefusal(seen.healthFailure)) return [];
+  if (seen.healthFailure?.state !== "bad") return [];
   return [
-    report("process-down", "critical", { consumer, state: "unwell", detail: seen.healthFailure, ...runBy }),
+    report("process-down", "critical", {
+      consumer,
+      state: "unwell",
+      detail: seen.healthFailure.reason,
+      ...runBy,
+    }),
   ];
 }
 
@@ -191,8 +195,8 @@ function servedFindings(
     addressIn(facts, node, path),
   );
   const where = shownEndpoint(endpoint);
-  if (served.state === "unreachable") {
-    if (isTunnelRefusal(served.reason)) return [];
+  if (served.state === "unknown") return [];
+  if (served.state === "bad") {
     const state = live.processes.get(consumer)?.state;
     // A process that is down already has a finding.
     if (state === "absent" || state === "exited" || state === "off") return [];
@@ -260,8 +264,8 @@ export function shownEndpoint({ endpoint }: ServingEndpoint): string {
 
 function etcdFindings({ etcd, live, client }: RunningState, report: Report): readonly AnyFinding[] {
   const runBy = { ...describeSupervisor(live, "etcd"), ...(client && { client }) };
-  if (etcd.state === "skipped" || (etcd.state === "failed" && isTunnelRefusal(etcd.reason))) return [];
-  if (etcd.state === "failed")
+  if (etcd.state === "skipped" || etcd.state === "unknown") return [];
+  if (etcd.state === "bad")
     return [report("etcd-unwell", "critical", { problem: "no-status", detail: etcd.reason, ...runBy })];
   const { hasLeader, alarms, errors, readFailure } = etcd.value;
   return [
@@ -270,7 +274,7 @@ function etcdFindings({ etcd, live, client }: RunningState, report: Report): rea
       : [report("etcd-unwell", "critical", { problem: "no-leader", detail: noReason, ...runBy })]),
     ...(readFailure === null
       ? []
-      : [report("etcd-unwell", "critical", { problem: "no-read", detail: readFailure, ...runBy })]),
+      : [report("etcd-unwell", "critical", { problem: "no-read", detail: readFailure.reason, ...runBy })]),
     ...alarms.map(({ kind, member }) =>
       report("etcd-unwell", "critical", {
         problem: "alarm",
@@ -282,4 +286,11 @@ function etcdFindings({ etcd, live, client }: RunningState, report: Report): rea
       report("etcd-unwell", "warning", { problem: "errors", detail: foreignText(detail), ...runBy }),
     ),
   ];
+}
+
+function hasUnknownProbe({ served, processes }: RunningState["live"]): boolean {
+  return (
+    [...served.values()].some(({ state }) => state === "unknown") ||
+    [...processes.values()].some((one) => one.state === "running" && one.healthFailure?.state === "unknown")
+  );
 }

@@ -3,6 +3,7 @@ import type { NodeName } from "../address.ts";
 import type { LiveFacts, RestartDecision } from "../cluster/live.ts";
 import type { EtcdClient } from "../cluster/quorum.ts";
 import type { Workload } from "../cluster/workload.ts";
+import type { Failure } from "../observation.ts";
 import type { SlotId } from "../pki/inventory.ts";
 import type { Reason } from "../reason.ts";
 
@@ -11,7 +12,7 @@ export type ObservationResult<T> =
   | { readonly state: "seen"; readonly value: T }
   /** The query does not apply to this node, or the operator disabled it. */
   | { readonly state: "skipped"; readonly because?: SkipReason }
-  | { readonly state: "failed"; readonly reason: Reason };
+  | Failure;
 
 /**
  * Why a check was skipped. `read-only`: the operator disabled writes. `no-identity`: no available credentials are allowed to run
@@ -27,7 +28,7 @@ export interface EtcdReport {
   readonly alarms: readonly { readonly kind: string; readonly member: string }[];
   /** The errors that the member reports; empty before etcd 3.4. */
   readonly errors: readonly string[];
-  readonly readFailure: Reason | null;
+  readonly readFailure: Failure | null;
 }
 
 export interface ScannedNode {

@@ -1,6 +1,7 @@
 // The state of a running node: which processes load the certificates, where they listen, which certificates they present, and their
 // health.
 import type { NodeName } from "../address.ts";
+import type { Failure, Unknown } from "../observation.ts";
 import type { Holder, SlotId } from "../pki/inventory.ts";
 import type { Reason } from "../reason.ts";
 
@@ -217,8 +218,8 @@ export interface ProcessFacts {
   readonly container?: Container;
   /** Set for a systemd unit in the state `failed`. */
   readonly hasFailed?: true;
-  /** Why it is unhealthy; null if it is healthy. */
-  readonly healthFailure: Reason | null;
+  /** Why it is unhealthy, or why its health or state is unknown. Null if it is healthy or does not run. */
+  readonly healthFailure: Failure | null;
   /** Absent if this was not checked, which is treated as `can`. */
   readonly startability?: Startability;
 }
@@ -233,7 +234,7 @@ export type ServedFacts =
       readonly spkiSha256: string;
       readonly subject: string;
     }
-  | { readonly state: "unreachable"; readonly reason: Reason };
+  | Failure;
 
 export interface LiveFacts {
   readonly inventory: LiveInventory;
@@ -306,4 +307,17 @@ export type RestartDecision = { readonly node?: NodeName; readonly consumer: str
 export function hasHealthyApiServer({ processes }: LiveFacts): boolean {
   const server = processes.get("kube-apiserver");
   return server?.state === "running" && server.healthFailure === null;
+}
+
+/** Lists the queries about a node's processes and listeners that have no result. */
+export function listUnknowns({
+  inventory,
+  processes,
+  served,
+}: LiveFacts): readonly { readonly consumer: string; readonly failure: Unknown }[] {
+  return inventory.processes.flatMap(({ consumer, endpoints }) =>
+    [processes.get(consumer)?.healthFailure, ...endpoints.map(({ id }) => served.get(id))].flatMap(
+      (failure) => (failure?.state === "unknown" ? [{ consumer, failure }] : []),
+    ),
+  );
 }

@@ -1,5 +1,6 @@
 // The status that the members of one etcd cluster report at one point in time.
 import type { NodeName } from "../address.ts";
+import type { Failure } from "../observation.ts";
 import type { Reason } from "../reason.ts";
 import type { Container } from "./live.ts";
 
@@ -25,12 +26,12 @@ export interface MemberStatus {
   /** The alarms of all members; null if the query failed, as it does without a quorum. */
   readonly alarms: readonly { readonly memberId: string; readonly kind: string }[] | null;
   /** Why a linearizable read through this member failed; null if it succeeded. */
-  readonly readFailure: Reason | null;
+  readonly readFailure: Failure | null;
 }
 
 export interface MemberReading {
   readonly node: NodeName;
-  readonly answer: MemberStatus | { readonly unreachable: Reason };
+  readonly answer: MemberStatus | { readonly unreachable: Failure };
 }
 
 /**

@@ -19,7 +19,7 @@ export function findDelayedKubeconfigs(facts: Facts, live: readonly LiveFacts[])
     );
     const own = processes.find(({ consumer }) => consumer === controllerManagerConsumer);
     const hasMoved = hasReason(
-      states.get(controllerManagerConsumer)?.healthFailure ?? noReason,
+      states.get(controllerManagerConsumer)?.healthFailure?.reason ?? noReason,
       "address-gone",
     );
     return (own?.reads ?? []).filter((slot) => !others.has(slot) && (hasMoved || isSlotRefused(facts, slot)));

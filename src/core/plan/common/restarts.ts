@@ -6,7 +6,6 @@ import { findConsumerKind } from "../../checks/nodes/consumers.ts";
 import { findReloadSupport, reloadsPromptly } from "../../checks/restart/reloads.ts";
 import type { ProcessFacts, ProcessSlot, RestartDecision, RestartReason } from "../../model/cluster/live.ts";
 import type { SlotId } from "../../model/pki/inventory.ts";
-import { hasReason, noReason } from "../../model/reason.ts";
 import { loadedSlots } from "./kubelet-pair.ts";
 import { loopbackReasons } from "./loopback.ts";
 import { type PlannedNodeState } from "./still-expired.ts";
@@ -73,11 +72,8 @@ function decide(outcome: PlannedNodeState, component: ProcessSlot, isGated: bool
     ...servesOther(outcome, component),
     ...loopbackReasons(outcome, component, running),
   ];
-  // A process with expired certificates is probed with a short timeout, so a timeout says nothing about its health.
-  const hasOnlyTimedOut =
-    staleReasons.length > 0 && hasReason(running.healthFailure ?? noReason, "timed-out");
   const mayRecover = staleReasons.length === 0 && mayRecoverByReload(outcome, component, running);
-  const reasons = [...(hasOnlyTimedOut || mayRecover ? [] : healthRestartReasons(running)), ...staleReasons];
+  const reasons = [...(mayRecover ? [] : healthRestartReasons(running)), ...staleReasons];
   const restart = running.startability?.state === "can" ? running.startability : null;
   const notes = [
     ...(restart?.method === "in-place" ? [{ code: "in-place" } as const] : []),
@@ -139,7 +135,7 @@ function mayRecoverByReload(
 
 function healthRestartReasons({ state, healthFailure }: ProcessFacts): readonly RestartReason[] {
   if (state === "exited" || state === "absent") return [{ code: "dead", state }];
-  return healthFailure === null ? [] : [{ code: "unwell", ailment: healthFailure }];
+  return healthFailure?.state === "bad" ? [{ code: "unwell", ailment: healthFailure.reason }] : [];
 }
 
 function changesOf(outcome: PlannedNodeState, component: ProcessSlot): boolean {

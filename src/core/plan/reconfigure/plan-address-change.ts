@@ -5,6 +5,7 @@ import { replaceHost } from "../../formats/hosts.ts";
 import { type NodeName, formatAddress } from "../../model/address.ts";
 import type { Endpoint, LiveFacts } from "../../model/cluster/live.ts";
 import { distinct } from "../../model/distinct.ts";
+import { bad } from "../../model/observation.ts";
 import type { RestartStep } from "../../model/plan/live-step.ts";
 import type { Plan } from "../../model/plan/plan.ts";
 import type { NodeMove } from "../../model/plan/reconfiguration.ts";
@@ -112,7 +113,7 @@ function withNewAddresses(live: LiveFacts, all: readonly NodeMove[]): LiveFacts 
     if (state && left)
       states.set(state.consumer, {
         ...state,
-        healthFailure: makeReason("address-gone", { name: left.from }),
+        healthFailure: bad(makeReason("address-gone", { name: left.from })),
       });
   return { ...live, processes: states, inventory: { ...inventory, processes, etcd } };
 }

@@ -22,7 +22,7 @@ import { type Node, listNodes } from "../resources/nodes.ts";
 import { readPodLog, listPods, podPath, mainStart } from "../resources/pods.ts";
 import { ignoreNotFound } from "../resources/read-all.ts";
 import type { ShareLists } from "../shared-lists.ts";
-import { describeProbeError, withProbe, type Probe } from "./probe.ts";
+import { classifyProbeError, withProbe, type Probe } from "./probe.ts";
 
 /** The maximum number of containers whose logs are read, newest first. */
 const maxLogs = 30;
@@ -83,7 +83,7 @@ async function attempted<T>(action: () => Promise<T>, signal?: AbortSignal): Pro
     return { state: "seen", value: await action() };
   } catch (error) {
     signal?.throwIfAborted();
-    return { state: "failed", reason: describeProbeError(error) };
+    return classifyProbeError(error);
   }
 }
 

@@ -1,5 +1,7 @@
 // Connects a health probe to one API server, and describes why a probe failed.
+import { isServerEvidence } from "../../../core/model/classify-error.ts";
 import { isAppError } from "../../../core/model/errors.ts";
+import type { Failure } from "../../../core/model/observation.ts";
 import { makeReason, ReasonError, type Reason } from "../../../core/model/reason.ts";
 import { describeRequestError } from "../../network/request-error.ts";
 import type { KubeClient, KubeRequestOptions } from "../client/client.ts";
@@ -41,6 +43,10 @@ export function describeProbeError(error: unknown, deadline?: AbortSignal): Reas
   // The client wraps the errors of its own connection. Those of a tunnel have no URL.
   const isWrapped = isAppError(error, "endpoint-unreachable") && error.params.endpoint.startsWith("https://");
   return describeRequestError(isWrapped ? (error.cause ?? error) : error, deadline);
+}
+
+export function classifyProbeError(error: unknown, deadline?: AbortSignal): Failure {
+  return { state: isServerEvidence(error) ? "bad" : "unknown", reason: describeProbeError(error, deadline) };
 }
 
 /** Rethrows an error. If the server rejected the request, `describeProbeError` then calls it `operation`. */

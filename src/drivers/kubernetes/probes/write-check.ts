@@ -1,12 +1,13 @@
 // Verifies that an API server accepts writes, by creating and deleting a ConfigMap.
-import type { Reason } from "../../../core/model/reason.ts";
+import { isAppError } from "../../../core/model/errors.ts";
+import { type Failure, bad, unknown } from "../../../core/model/observation.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 import type { WriteCheckRequest } from "../../../engine/ports/live.ts";
 import { getDeadlineMs } from "../../system/deadlines.ts";
 import { timeoutSignal } from "../../system/timeout-signal.ts";
 import { refusalStatus } from "../client/client.ts";
 import type { NodeLogin } from "../client/node-access.ts";
-import { describeProbeError, describeRefusal, failAs, withProbe } from "./probe.ts";
+import { classifyProbeError, describeRefusal, withProbe } from "./probe.ts";
 
 const namespace = "kube-system";
 const collection = `/api/v1/namespaces/${namespace}/configmaps`;
@@ -15,21 +16,24 @@ const collection = `/api/v1/namespaces/${namespace}/configmaps`;
 export async function checkWrite(
   { name, ...login }: WriteCheckRequest & NodeLogin,
   signal?: AbortSignal,
-): Promise<Reason | null> {
+): Promise<Failure | null> {
   const deadline = timeoutSignal(getDeadlineMs("apiWriteCheck"));
+  let operation = "creating an object";
   try {
     return await withProbe(login, [deadline, signal], async ({ client, options }) => {
       await client.create(collection, configMap(name), options).catch((error: unknown) => {
         // 409 means that an interrupted run left the object behind. Deleting it still verifies write access.
-        if (refusalStatus(error) !== 409) failAs("creating an object", error);
+        if (refusalStatus(error) !== 409) throw error;
       });
-      const isDeleted = await client
-        .remove(`${collection}/${name}`, options)
-        .catch((error: unknown) => failAs("deleting an object", error));
-      return isDeleted ? null : describeRefusal("deleting an object", { status: 404 });
+      operation = "deleting an object";
+      const isDeleted = await client.remove(`${collection}/${name}`, options);
+      return isDeleted ? null : bad(describeRefusal(operation, { status: 404 }));
     });
   } catch (error) {
-    return describeProbeError(error, deadline);
+    if (!isAppError(error, "api-refused")) return classifyProbeError(error, deadline);
+    // The check is whether the administrator can write, so a denial is a result. Throttling is not.
+    const reason = describeRefusal(operation, error.params);
+    return error.params.status === 429 ? unknown(reason) : bad(reason);
   }
 }
 

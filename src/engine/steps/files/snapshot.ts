@@ -2,6 +2,7 @@
 import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
+import { isEtcdDenial } from "../../../core/model/etcd-denial.ts";
 import { isExpired, isNotYetValid } from "../../../core/model/pki/validity.ts";
 import type { RenewReason } from "../../../core/model/plan/decision.ts";
 import type { SnapshotStep } from "../../../core/model/plan/live-step.ts";
@@ -19,7 +20,6 @@ import {
   nodeOf,
   type RunContext,
 } from "../../run/run-context.ts";
-import { isEtcdDenial } from "../processes/etcd-denial.ts";
 import { withEtcd } from "../processes/etcd-target.ts";
 import { plannedEtcdMembers, readMembers } from "../processes/members.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";

@@ -1,5 +1,6 @@
 // Checks a running node: every listener must serve the expected certificate, and every process must be healthy.
 import type { HealthCheck } from "../../../core/model/cluster/live.ts";
+import { type Failure, bad } from "../../../core/model/observation.ts";
 import { isExpired } from "../../../core/model/pki/validity.ts";
 import type { EtcdAccess, ServedExpectation } from "../../../core/model/plan/live-step.ts";
 import { type Reason, makeReason } from "../../../core/model/reason.ts";
@@ -24,7 +25,7 @@ export async function checkServedCertificate(
 ): Promise<FailedLiveCheck | null> {
   const served = await live.probes.served(expectation.endpoint, context.signal);
   const fail = (reason: Reason): FailedLiveCheck => ({ what: "served", where: expectation.id, reason });
-  if (served.state === "unreachable") return fail(served.reason);
+  if (served.state !== "served") return fail(served.reason);
   const issued = expectation.slot === null ? undefined : currentRunView(context).issued.get(expectation.slot);
   const expected = issued?.certificateSha256 ?? expectation.sha256;
   if (expected !== null && served.certificateSha256 !== expected)
@@ -45,7 +46,7 @@ export async function checkProcessHealth(
   { consumer, check, access }: ProcessHealthRequest,
 ): Promise<FailedLiveCheck | null> {
   const problem = await runHealthCheck(context, live, { consumer, check, access });
-  return problem === null ? null : { what: "health", where: consumer, reason: problem };
+  return problem === null ? null : { what: "health", where: consumer, reason: problem.reason };
 }
 
 export interface ProcessHealthRequest {
@@ -58,13 +59,13 @@ async function runHealthCheck(
   context: RunContext,
   live: LiveNodePorts,
   { consumer, check, access }: ProcessHealthRequest,
-): Promise<Reason | null> {
+): Promise<Failure | null> {
   if (check.form === "supervisor") {
     const lack = await live.processes.describeWait?.(
       consumer,
       context.signal ? { signal: context.signal } : {},
     );
-    if (lack || access === null) return lack ?? null;
+    if (lack || access === null) return lack ? bad(lack) : null;
   }
   if (check.form === "http") return live.probes.checkHealth(check.endpoint, check.path, context.signal);
   if (check.form === "none" || access === null) return null;

@@ -2,6 +2,7 @@
 import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, type ErrorParams, isAppError } from "../../../core/model/errors.ts";
+import { unknown } from "../../../core/model/observation.ts";
 import type { GateMember } from "../../../core/model/plan/live-step.ts";
 import { etcdClient } from "../../../core/plan/common/etcd-access.ts";
 import { livePortsForNode, type RunContext } from "../../run/run-context.ts";
@@ -38,7 +39,7 @@ export async function orUnreachable(
   try {
     return await query();
   } catch (error) {
-    if (isAppError(error)) return { unreachable: toFailureReason(error) };
+    if (isAppError(error)) return { unreachable: unknown(toFailureReason(error)) };
     throw error;
   }
 }

@@ -5,14 +5,15 @@ import {
   othersInstability,
   stopObjections,
   chooseNextLeader,
+  checkEtcdQuorum,
 } from "../../../core/checks/nodes/quorum.ts";
 import type { NodeName } from "../../../core/model/address.ts";
 import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
 import { isAppError } from "../../../core/model/errors.ts";
+import { isEtcdDenial } from "../../../core/model/etcd-denial.ts";
 import { listRestartSteps, planOfNode } from "../../../core/plan/common/steps.ts";
 import { poll } from "../../ports/poll.ts";
 import { livePortsForNode, type RunContext, currentRunView } from "../../run/run-context.ts";
-import { isEtcdDenial } from "./etcd-denial.ts";
 import { withEtcd } from "./etcd-target.ts";
 import { createGateError, plannedEtcdMembers, readMembers } from "./members.ts";
 
@@ -75,6 +76,8 @@ async function until(
     until: (readings) =>
       findBlockers(readings).length === 0 ||
       lacksEtcdQuorum(readings) ||
+      // Members that started without a quorum never respond. The plan has other evidence of the outage.
+      (context.plan.nodes?.order === "outage" && checkEtcdQuorum(readings).length > 0) ||
       context.plan.nodes?.acceptOutage === true,
   });
   if (!isTimedOut) return last;

@@ -1,4 +1,5 @@
 // Replaces a process with a new instance. Used by the step kind `bounce` and by its rollback.
+import type { ServedFacts } from "../../../core/model/cluster/live.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import { makeReason } from "../../../core/model/reason.ts";
@@ -173,7 +174,10 @@ export async function gracePeriod(
   if (isOutOfService !== true) {
     const { shortTimeoutProbes: probes = live.probes } = live;
     const served = await Promise.all(demands.map(({ endpoint }) => probes.served(endpoint, context.signal)));
-    if (served.some(({ state }) => state !== "unreachable")) return graceSeconds;
+    const isOut = (one: ServedFacts): boolean =>
+      one.state === "bad" ||
+      (one.state === "unknown" && one.isSilent === true && context.plan.nodes?.order !== "rolling");
+    if (!served.every(isOut)) return graceSeconds;
   }
   // For an operator's custom stop command, the grace period is its timeout.
   return commands?.stop === undefined ? 0 : Math.min(graceSeconds, 1);

@@ -124,5 +124,5 @@ async function writeShortfall(
       where: api.kubeconfig,
       reason: makeReason("does-not-exist", { name: "the kubeconfig" }),
     };
-  return failure === null ? null : { what: "health", where: "kube-apiserver", reason: failure };
+  return failure === null ? null : { what: "health", where: "kube-apiserver", reason: failure.reason };
 }

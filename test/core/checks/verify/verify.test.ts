@@ -15,6 +15,7 @@ import type {
   ProcessSlot,
   ServedFacts,
 } from "../../../../src/core/model/cluster/live.ts";
+import { bad, unknown } from "../../../../src/core/model/observation.ts";
 import { foreignText, makeReason } from "../../../../src/core/model/reason.ts";
 import { decideRestarts } from "../../../../src/core/plan/common/restarts.ts";
 import { controlPlane, day, factsOf, servedWith, today } from "../../../support/control-plane.ts";
@@ -147,10 +148,13 @@ describe("verify", () => {
   it("reports refused tunnels once, as unknown health, and still reports an exited process", () => {
     const reason = makeReason("ssh-forwarding-disabled");
     const world: World = {
-      served: { "m1/kube-apiserver/6443": { state: "unreachable", reason } },
-      processes: { "kube-apiserver": { healthFailure: reason }, "kube-scheduler": { state: "exited" } },
-      etcd: { state: "failed", reason },
-      write: { state: "failed", reason },
+      served: { "m1/kube-apiserver/6443": unknown(reason) },
+      processes: {
+        "kube-apiserver": { healthFailure: unknown(reason) },
+        "kube-scheduler": { state: "exited" },
+      },
+      etcd: unknown(reason),
+      write: unknown(reason),
     };
     expect(reported(world).map(([code, , name]) => `${code} ${name}`)).toEqual([
       "health-unknown sshd",
@@ -279,7 +283,7 @@ describe("verify", () => {
 
   it("reports an unreachable listener once when its process is known to be down", () => {
     const away = {
-      "m1/kube-scheduler/10259": { state: "unreachable", reason: foreignText("ECONNREFUSED") },
+      "m1/kube-scheduler/10259": { state: "bad", reason: foreignText("ECONNREFUSED") },
     } as const;
     expect(reported({ served: away })).toEqual([
       [
@@ -302,7 +306,7 @@ describe("verify", () => {
   it("reports an unhealthy process", () => {
     expect(
       reported({
-        processes: { "kube-apiserver": { healthFailure: foreignText("/readyz is answered with 500") } },
+        processes: { "kube-apiserver": { healthFailure: bad(foreignText("/readyz is answered with 500")) } },
       }),
     ).toEqual([
       [
@@ -322,7 +326,7 @@ describe("verify", () => {
     expect(
       reported({
         processes: { "kube-scheduler": unknown },
-        served: { "m1/kube-scheduler/10259": { state: "unreachable", reason: foreignText("ECONNREFUSED") } },
+        served: { "m1/kube-scheduler/10259": { state: "bad", reason: foreignText("ECONNREFUSED") } },
       }).map(([code, severity]) => [code, severity]),
     ).toEqual([
       ["process-unseen", "warning"],
@@ -332,7 +336,7 @@ describe("verify", () => {
 
   it.each([
     [{ hasLeader: false }, "critical", { problem: "no-leader", detail: "" }],
-    [{ readFailure: foreignText("no quorum") }, "critical", { problem: "no-read", detail: "no quorum" }],
+    [{ readFailure: bad(foreignText("no quorum")) }, "critical", { problem: "no-read", detail: "no quorum" }],
     [
       { alarms: [{ kind: "NOSPACE", member: "8e9e05c52164694d" }] },
       "critical",
@@ -345,10 +349,10 @@ describe("verify", () => {
   });
 
   it("reports an etcd that cannot be queried, and a failed API write", () => {
-    expect(reported({ etcd: { state: "failed", reason: foreignText("refused") } })).toEqual([
+    expect(reported({ etcd: { state: "bad", reason: foreignText("refused") } })).toEqual([
       ["etcd-unwell", "critical", "etcd", { problem: "no-status", detail: "refused" }],
     ]);
-    expect(reported({ write: { state: "failed", reason: foreignText("answered with 403") } })).toEqual([
+    expect(reported({ write: { state: "bad", reason: foreignText("answered with 403") } })).toEqual([
       ["api-not-writable", "critical", "kube-apiserver", { reason: "answered with 403" }],
     ]);
   });
@@ -410,12 +414,12 @@ describe("verify", () => {
     ]);
     const blind = {
       ...sweep,
-      logs: { state: "failed", reason: foreignText("502"), pod: "shop/web" },
+      logs: { state: "bad", reason: foreignText("502"), pod: "shop/web" },
     } as const;
     expect(reported({ sweep: { state: "seen", value: blind } })).toEqual([
       ["sweep-incomplete", "warning", "logs", { what: "logs", reason: "502", pod: "shop/web" }],
     ]);
-    expect(reported({ sweep: { state: "failed", reason: foreignText("no key") } })).toEqual([
+    expect(reported({ sweep: { state: "bad", reason: foreignText("no key") } })).toEqual([
       ["sweep-incomplete", "warning", "nodes", { what: "nodes", reason: "no key" }],
     ]);
   });
@@ -447,7 +451,7 @@ describe("the verification results", () => {
       served: { "m1/kube-apiserver/6443": stored({ certificateSha256: "other" }) },
       processes: { "kube-scheduler": { state: "unknown", through: "process-unknowable" } },
       write: { state: "skipped" },
-      etcd: { state: "seen", value: { ...report, readFailure: foreignText("no quorum") } },
+      etcd: { state: "seen", value: { ...report, readFailure: bad(foreignText("no quorum")) } },
     });
     const outcomes = Object.fromEntries(
       [...nodeProofs(facts, state), ...sweepProofs(state.sweep, today)].map(({ kind, subject, outcome }) => [

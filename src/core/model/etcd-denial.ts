@@ -1,5 +1,5 @@
 // Recognizes that etcd, with `auth enable`, denied a request to the user of our client certificate.
-import { isAppError } from "../../../core/model/errors.ts";
+import { isAppError } from "./errors.ts";
 
 /**
  * Checks whether etcd denied a request. Denials have the gRPC status Unknown, so only the error message identifies them. The
