@@ -62,6 +62,7 @@ const capabilities: Readonly<Record<CapabilityName, Capability>> = {
       "runc",
       "socat",
       "ssh-server",
+      "sudo",
       "systemd-analyze",
     ],
     probe: () =>

@@ -14,6 +14,7 @@ KUBE=etc/kubernetes
 
 . "$HERE/lib/common.sh"
 . "$HERE/lib/hosts.sh"
+. "$HERE/lib/harden.sh"
 . "$HERE/lib/programs.sh"
 . "$HERE/lib/saved.sh"
 . "$HERE/kubeadm/kubespray.sh"
@@ -37,6 +38,7 @@ usage() {
 Usage: ha.sh COMMAND
   up                              Create the cluster in HA_DIR, or restore it from HA_SAVED
   expire [-soon] [-ca] [-reboot]  Let its certificates expire
+  harden                          Give operators only the user ops, with sudo and without SSH forwarding
   rotate                          Replace all keys by hand, with openssl and kubectl
   status                          Print expiry dates, processes, etcd members and nodes
   load [SECONDS]                  Write through the load balancer, and print the results as JSON lines
@@ -60,7 +62,7 @@ TEXT
 case ${1:-} in
   up) up ;;
   down) destroy_hosts ;;
-  expire | rotate | status | prove | mark | reboot | address | net) require_running && "$@" ;;
+  expire | harden | rotate | status | prove | mark | reboot | address | net) require_running && "$@" ;;
   join) require_running && join_again "${2:?}" ;;
   image) require_running && add_image "${@:2}" ;;
   ssh) require_running && on "${@:2}" ;;

@@ -11,6 +11,8 @@ export interface CommandResult {
 
 export interface CommandOptions {
   readonly input?: string | Uint8Array;
+  /** Keeps the input open, and types `text` whenever the output ends with `prompt`. sudo discards what is typed earlier. */
+  readonly answer?: { readonly prompt: RegExp; readonly text: string };
   /** Added to the environment of this process. */
   readonly env?: Readonly<Record<string, string>>;
   /** Called with every complete line of stdout. */
@@ -31,6 +33,7 @@ export function startCommand(argv: readonly string[], options: CommandOptions = 
   let [out, err, lineStart] = ["", "", 0];
   child.stdout.setEncoding("utf8").on("data", (text: string) => {
     out += text;
+    if (options.answer?.prompt.test(out)) child.stdin.write(options.answer.text);
     for (let end = out.indexOf("\n", lineStart); end >= 0; end = out.indexOf("\n", lineStart)) {
       options.onLine?.(out.slice(lineStart, end));
       lineStart = end + 1;
@@ -38,7 +41,8 @@ export function startCommand(argv: readonly string[], options: CommandOptions = 
   });
   child.stderr.setEncoding("utf8").on("data", (text: string) => (err += text));
   // A program may exit without reading its input; its exit code reports any problem.
-  child.stdin.on("error", () => undefined).end(options.input);
+  child.stdin.on("error", () => undefined);
+  if (!options.answer) child.stdin.end(options.input);
   const result = new Promise<CommandResult>((resolve, reject) => {
     child.once("error", reject);
     child.once("close", (code) => {

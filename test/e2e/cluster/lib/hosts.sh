@@ -92,6 +92,8 @@ write_cluster_file() {
   done
 }
 
+is_hardened() { [ -d "$WORK/$1/home/ops" ]; }
+
 is_control_plane() { [[ " $CONTROL " = *" $1 "* ]]; }
 
 # create_root HOST UNIT...: creates the host's root directory and enables the units.
@@ -227,6 +229,7 @@ boot_host() {
   mount -t tmpfs none usr/lib/systemd/system-generators
   mount -t tmpfs -o mode=755 run run
   mkdir run/sshd
+  ! is_hardened "$1" || mount -t tmpfs -o noexec,nosuid,nodev tmp tmp
   mount_dev
   mount_proc
   mount_sys
