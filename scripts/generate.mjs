@@ -1,5 +1,5 @@
 // Turns profiles/*/profile.yaml into src/core/profile/profiles.gen.ts, so that nothing parses them at start-up; those with an owner, which few
-// nodes need, into owned.gen.ts; and the shell functions of src/core/shell/*.sh and bin/perennial-collect into texts, src/core/shell/shell.gen.ts.
+// nodes need, into owned.gen.ts; and the scripts of src/core/shell and bin/perennial-collect into texts, src/core/shell/shell.gen.ts.
 // Run as a command, it also updates the generated blocks of docs/reference (see reference/pages.ts) and the
 // Helm chart's alert rules; the build does not.
 // `--check` only compares, for the tests.
@@ -58,21 +58,21 @@ function profilesSource(name, isOne) {
 /** Each file is a text of its own name, without the comments above its first empty line. */
 function shellSource() {
   const folder = join(root, "src/core/shell");
-  const files = readdirSync(folder).filter((name) => name.endsWith(".sh"));
+  const files = readdirSync(folder).filter((name) => /\.(sh|pl|py)$/.test(name));
   const collect = readFileSync(join(root, "bin/perennial-collect"), "utf8");
   const [, running] = /^# ---- what runs outside of containers\n([^]*?)^# ----/m.exec(collect) ?? [];
   if (running === undefined) throw new Error("bin/perennial-collect has no part about what runs");
   const texts = [
     ...files.sort().map((name) => {
       const text = readFileSync(join(folder, name), "utf8");
-      return [name.replace(".sh", ""), text.slice(text.indexOf("\n\n") + 2).trimEnd()];
+      return [name.replace(/\.\w+$/, ""), text.slice(text.indexOf("\n\n") + 2).trimEnd()];
     }),
     ["collect-script", collect],
     ["running", running.trim()],
   ];
   const camel = (name) => name.replace(/-(.)/g, (_, letter) => letter.toUpperCase());
   return [
-    "// Generated from src/core/shell/*.sh and bin/perennial-collect by scripts/generate.mjs; do not edit.",
+    "// Generated from src/core/shell and bin/perennial-collect by scripts/generate.mjs; do not edit.",
     "",
     ...texts.map(([name, text]) => `export const ${camel(name)}: string = ${JSON.stringify(text)};`),
     "",

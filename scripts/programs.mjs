@@ -18,6 +18,7 @@ const etcd = { name: "etcd", version: "3.4.16" };
 const coredns = { name: "coredns", version: "1.8.4" };
 const helm = { name: "kubernetes-helm", version: "4.2.0" };
 const mysqlServer = { name: "mysql-server", version: "8.4.2" };
+const python2 = { name: "python", version: "2.7.15" };
 const kubernetesClient = { name: "kubernetes-client", version: kubernetesVersion };
 const kubernetesServer = { name: "kubernetes-server", version: kubernetesVersion };
 
@@ -67,11 +68,14 @@ export const programs = {
   // Debian has only MariaDB, whose package also provides a `mysqld`.
   mysqld: { conda: mysqlServer, locate: () => existing(join(condaBinDirectory(mysqlServer), "mysqld")) },
   openssl: { debian: "openssl" },
+  perl: { debian: "perl-base" },
   postgres: { debian: "postgresql", locate: findPostgres },
   prometheus: { debian: "prometheus" },
   "prometheus-alertmanager": { debian: "prometheus-alertmanager" },
   promtool: { debian: "prometheus" },
   ps: { debian: "procps" },
+  // The only interpreter of a minimal CentOS 7.
+  python2: { conda: python2, locate: () => existing(join(condaBinDirectory(python2), "python2")) },
   python3: { debian: "python3" },
   runc: { debian: "runc" },
   shellcheck: { debian: "shellcheck" },

@@ -1,5 +1,6 @@
 // Planned renewals of a running cluster: under load, interrupted, and rolled back.
 import { describe, expect, it } from "vitest";
+import { hideInterpreters } from "../support/interpreters.ts";
 import { needs } from "../support/prerequisites.ts";
 import { startCluster } from "./cluster/cluster.ts";
 import { followAdvice, type Step, transcript } from "./cluster/operator.ts";
@@ -24,7 +25,7 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     await cluster.prove();
   });
 
-  it("are left unchanged, and not reported as down, while sshd refuses forwarding", async () => {
+  it("are left unchanged, and not reported as down, while sshd refuses forwarding and no relay can run", async () => {
     const cluster = await getCluster();
     const enter = await initOnM1(cluster);
     const before = storedFiles(cluster);
@@ -35,7 +36,8 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
       }
     };
     try {
-      await editSshd("1i AllowTcpForwarding no");
+      for (const host of ["m2", "m3"]) hideInterpreters(cluster.path(host, "opt/minimal"));
+      await editSshd(String.raw`1i AllowTcpForwarding no\nSetEnv PATH=/opt/minimal:/usr/bin`);
 
       const refused = await cluster.ssh("m1", `${enter} && ${renewAll}`);
       const verified = await cluster.ssh("m1", `${enter} && perennial verify -f cluster.yaml -o json`);
@@ -46,7 +48,7 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
       expect(verified.out).not.toMatch(/etcd-(cluster-)?unwell|process-down/);
       expect(storedFiles(cluster)).toEqual(before);
     } finally {
-      await editSshd("/^AllowTcpForwarding no$/d");
+      await editSshd("/^AllowTcpForwarding no$/d; /^SetEnv/d");
     }
     await cluster.exec("m1", `${enter} && perennial plan --all -f cluster.yaml`);
   });

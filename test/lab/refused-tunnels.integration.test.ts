@@ -1,11 +1,12 @@
-// A healthy cluster with real etcd, whose real SSH servers refuse forwarding.
-import { readFileSync, writeFileSync } from "node:fs";
+// A healthy cluster with real etcd, whose real SSH servers refuse forwarding. Until the last test, no relay can run either.
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { CheckResult } from "../../src/core/model/checks/check.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { reasons } from "../../src/report/catalog/reasons/en.ts";
 import { FaultLab } from "../support/fault-lab.ts";
+import { hideInterpreters } from "../support/interpreters.ts";
 import { needs } from "../support/prerequisites.ts";
 
 describe.sequential("a healthy cluster whose SSH servers refuse forwarding", needs("lab-hosts"), () => {
@@ -37,6 +38,8 @@ describe.sequential("a healthy cluster whose SSH servers refuse forwarding", nee
   beforeAll(async () => {
     expect(await lab.up("--pace", "1")).toMatchObject({ code: 0, err: "" });
     defaults = readFileSync(lab.path("m1", "etc/ssh/sshd_config"), "utf8");
+    for (const host of ["m2", "m3"]) hideInterpreters(lab.path(host, "etc/minimal"));
+    defaults += "SetEnv PATH=/etc/minimal:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin\n";
     expect(await lab.perennial("plan", "--all", "--out", plan)).toMatchObject({ code: 0 });
     await configure("AllowTcpForwarding no", "DisableForwarding yes");
   });
@@ -95,5 +98,14 @@ describe.sequential("a healthy cluster whose SSH servers refuse forwarding", nee
     await expectRefused(["m2"], "rollback", "last", "--yes");
     await configure("AllowTcpForwarding local", "");
     expect(await lab.perennial("rollback", "last", "--yes")).toMatchObject({ code: 0 });
+  });
+
+  it("is renewed one node at a time through the relay", async () => {
+    for (const host of ["m2", "m3"]) rmSync(lab.path(host, "etc/minimal"), { recursive: true });
+    await configure("AllowTcpForwarding no", "DisableForwarding yes\nMaxSessions 1");
+    const { code, out, err } = await lab.perennial("renew", "--all", "--yes");
+    expect(code, out + err).toBe(0);
+    expect((out + err).match(/^\[roll\] m\d renewed and verified/gm)).toHaveLength(3);
+    expect(await lab.perennial("verify")).toMatchObject({ code: 0 });
   });
 });

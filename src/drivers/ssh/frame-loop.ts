@@ -82,12 +82,13 @@ function loop(word: string, tools: readonly string[]): readonly string[] {
     `while read -r ${n} ${s} ${i} ${e}; do`,
     `[ "$${e}" = end ] || break;`,
     `case $${s} in @*) ${takeBytes(s, c)};`,
-    `case $${i} in -) ;; *) ${takeBytes(i, i)};; esac;`,
+    `case $${i} in -|+) ;; *) ${takeBytes(i, i)};; esac;`,
     `read -r ${e} || break; [ "$${e}" = end ] || break;;`,
     `*) ${c}=$($${q} "$${s}" | base64 -d);; esac;`,
     `case $${c} in *"#${word}") ;; *) break;; esac;`,
     `case $${i} in`,
     `-) ( ${i}=; eval "$${c}" ) </dev/null;;`,
+    `+) eval "$${c}";;`,
     `*) { $${q} "$${i}"; } 2>/dev/null | base64 -d 2>/dev/null | ( ${i}=; eval "$${c}" );;`,
     `esac; ${r}=$?; ${s}=; ${i}=; ${c}=;`,
     `{ $${q} ""; $${q} "${word}-$${n}"; } >&2; $${q} ""; $${q} "${word}-$${n} $${r}";`,
@@ -106,7 +107,8 @@ function takeBytes(from: string, to: string): string {
 export interface Frame {
   readonly number: number;
   readonly script: string;
-  readonly input: Uint8Array;
+  /** With `session`, the script runs in the loop's own shell and inherits its input. */
+  readonly input: Uint8Array | "session";
 }
 
 /**
@@ -116,8 +118,8 @@ export interface Frame {
  */
 export function encodeFrame(word: string, { number, script, input }: Frame, byLength: boolean): string {
   const code = Buffer.from(`${script}\n#${word}`);
-  const data = input.length === 0 ? "-" : Buffer.from(input).toString("base64");
+  const data = input === "session" ? "+" : input.length === 0 ? "-" : Buffer.from(input).toString("base64");
   if (!byLength) return `${number} ${code.toString("base64")} ${data} end\n`;
-  const [dataLength, bytes] = data === "-" ? ["-", ""] : [`@${data.length}`, data];
+  const [dataLength, bytes] = data === "-" || data === "+" ? [data, ""] : [`@${data.length}`, data];
   return `${number} @${code.length} ${dataLength} end\n${code.toString()}${bytes}end\n`;
 }

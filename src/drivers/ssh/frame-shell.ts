@@ -2,6 +2,7 @@
 // open-frame-shell.ts for how it is started.
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import type { ShellResult } from "../system/host.ts";
+import { awaitWithTimeout } from "./await-with-timeout.ts";
 import { encodeFrame } from "./frame-loop.ts";
 import type { createMarkerReader } from "./marker-reader.ts";
 
@@ -18,6 +19,12 @@ export type FrameOutcome =
   | { readonly kind: "lost"; readonly words: string }
   | { readonly kind: "late" | "too-much" | "aborted" };
 
+export type ProgramStreams = Pick<ChildProcessWithoutNullStreams, "stdin" | "stdout">;
+
+export type ExecOutcome =
+  | (ProgramStreams & { readonly kind: "started" })
+  | { readonly kind: "failed"; readonly stderr: string };
+
 export interface FrameShell {
   readonly markerToken: string;
   /** The process ID of the loop on the host. `group` is its process group, or 0 if unknown. */
@@ -26,6 +33,11 @@ export interface FrameShell {
   isAlive(): boolean;
   /** Runs a script. Unless the outcome is `done`, the shell must not be used again. */
   run(script: string, options: FrameOptions): Promise<FrameOutcome>;
+  /**
+   * Replaces the shell with a program, which gets a marker as its last argument. The program must print the marker as a line, and
+   * then wait for input.
+   */
+  exec(command: string, timeoutMs: number): Promise<ExecOutcome>;
   /** Closes the shell's input. Returns true if the shell exited within `graceMs`. */
   end(graceMs: number): Promise<boolean>;
   /** Kills the local process immediately and destroys its streams. */
@@ -88,16 +100,21 @@ export function createFrameShell(
     }
   }
 
+  async function exec(command: string, timeoutMs: number): Promise<ExecOutcome> {
+    const output = collect(0, () => undefined);
+    const stderrClosed = err.until(`${word}-never`, { sink: output.err });
+    const started = out.until(`${word}-exec\n`).then((rest) => rest ?? stderrClosed);
+    const frame = { number: ++count, script: `exec ${command} ${word}-exec`, input: "session" } as const;
+    child.stdin.write(encodeFrame(word, frame, ready.byLength));
+    return (await awaitWithTimeout(started, timeoutMs, null)) === null
+      ? { kind: "failed", stderr: output.words() }
+      : { kind: "started", stdin: child.stdin, stdout: child.stdout };
+  }
+
   async function end(graceMs: number): Promise<boolean> {
     setKeepsProcessAlive(child, true);
     child.stdin.end();
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<"late">((resolve) => {
-      timer = setTimeout(() => resolve("late"), graceMs);
-    });
-    const first = await Promise.race([ended, late]);
-    clearTimeout(timer);
-    return first !== "late";
+    return (await awaitWithTimeout(ended, graceMs, "late")) !== "late";
   }
 
   return {
@@ -106,6 +123,7 @@ export function createFrameShell(
     group: ready.group,
     isAlive: () => !isOver,
     run,
+    exec,
     end,
     drop: () => {
       isOver = true;

@@ -5,11 +5,12 @@ import { join } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { readSecretSetting } from "../files/secret-file.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
-import type { Host, StreamTarget } from "../system/host.ts";
+import type { Host } from "../system/host.ts";
 import type { FrameShell } from "./frame-shell.ts";
 import { generateMarkerToken } from "./local-host.ts";
 import { openFrameShell, OpeningFailed } from "./open-frame-shell.ts";
 import { createPooledHost } from "./pooled-host.ts";
+import { type RelayShell, withRelay } from "./relay.ts";
 import { startSsh, type SshProgram } from "./run-ssh.ts";
 import { createRuntimeDirectory, type RuntimeDirectory } from "./runtime-directory.ts";
 import { createShellPool } from "./shell-pool.ts";
@@ -182,22 +183,44 @@ export function openSshHost(options: OpenSshHostOptions): Host {
     return end.kind === "done";
   }
 
-  const pool = createShellPool({
-    size: options.shells ?? 2,
-    open,
-    terminate,
-    isFull: (error) =>
-      isAppError(error) && error.cause instanceof OpeningFailed && isSessionRefused(error.cause),
+  /** Opens the relay's shell, on a second connection if the first has no session left. */
+  async function openRelayShell(): Promise<RelayShell> {
+    try {
+      return { shell: await open(), directory: (await connection()).directory.path };
+    } catch (error) {
+      if (!isFull(error)) throw error;
+    }
+    const second = await dial();
+    try {
+      const shell = await openOver(second, timeoutMs);
+      return { shell, directory: second.directory.path, disconnect: () => disconnect(second) };
+    } catch (error) {
+      await disconnect(second);
+      throw error instanceof OpeningFailed ? explained(error) : error;
+    }
+  }
+
+  const pool = createShellPool({ size: options.shells ?? 2, open, terminate, isFull });
+  const streams = withRelay({
+    name,
+    sh: (script) => host.sh(script),
+    forward: async (target, signal) => (await connection()).forwards.connect(target, signal),
+    openShell: openRelayShell,
   });
-  return createPooledHost(name, pool, {
-    connect: async (target: StreamTarget, signal?: AbortSignal) =>
-      (await connection()).forwards.connect(target, signal),
+  const host: Host = createPooledHost(name, pool, {
+    connect: streams.connect,
     disconnectReason: () => (last && !last.isAlive() ? last.lastMessage() : ""),
     close: async () => {
+      await streams.close();
       const known = await current?.catch(() => null);
       if (known) await disconnect(known);
     },
   });
+  return host;
+}
+
+function isFull(error: unknown): boolean {
+  return isAppError(error) && error.cause instanceof OpeningFailed && isSessionRefused(error.cause);
 }
 
 /** Checks whether ssh itself failed (exit code 255) rather than the remote command. */

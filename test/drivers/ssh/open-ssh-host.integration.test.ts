@@ -385,16 +385,6 @@ describe("over OpenSSH", needs("ssh-server"), () => {
     });
   });
 
-  describe("forwarding", () => {
-    it("reports that the server forbids it", async () => {
-      const sshd = await sshdWith({ settings: ["AllowTcpForwarding no", "AllowStreamLocalForwarding no"] });
-      const host = hostOf(sshd);
-      const tcp = host.connect({ kind: "tcp", host: "127.0.0.1", port: sshd.port });
-      expect(await failureOf(tcp)).toMatchObject({ code: "endpoint-unreachable", reason: "not-forwarded" });
-      expect(text((await host.sh("echo on")).stdout)).toBe("on\n");
-    });
-  });
-
   it("uses a single session if the server allows no more", async () => {
     const sshd = await sshdWith({ settings: ["MaxSessions 1"] });
     const host = hostOf(sshd);

@@ -459,7 +459,8 @@ export const reasons: ReasonWording = {
   "server-certificate-expired": "its certificate has expired",
   "server-name-mismatch": "its certificate is not valid for this host name",
   "server-untrusted": "its certificate is not trusted",
-  "ssh-forwarding-disabled": "the node's SSH server does not allow TCP forwarding (AllowTcpForwarding)",
+  "ssh-forwarding-disabled":
+    "the node's SSH server does not allow TCP forwarding (AllowTcpForwarding), and the node has neither Perl nor Python",
   "server-key-mismatch": "the server presents a public key that differs from the one in its certificate file",
   "client-certificate-rejected": "the server rejected the client certificate",
   "client-pair-unusable": "the client certificate and key cannot be used",

@@ -446,7 +446,8 @@ export const reasons: ReasonWording = {
   "server-certificate-expired": "其证书已过期",
   "server-name-mismatch": "其证书对该主机名无效",
   "server-untrusted": "其证书不受信任",
-  "ssh-forwarding-disabled": "该节点的 SSH 服务不允许 TCP 转发（AllowTcpForwarding）",
+  "ssh-forwarding-disabled":
+    "该节点的 SSH 服务不允许 TCP 转发（AllowTcpForwarding），且该节点没有 Perl 或 Python",
   "server-key-mismatch": "服务器提供的公钥与其证书文件中的不一致",
   "client-certificate-rejected": "服务器拒绝了客户端证书",
   "client-pair-unusable": "客户端证书与私钥无法使用",
