@@ -114,8 +114,8 @@ export const faults = {
   "ssh-accepts-any-host": {
     harm: "Private keys are sent to a host whose SSH host key is unknown",
     file: "src/drivers/ssh/ssh-arguments.ts",
-    correct: '"PermitLocalCommand=no",',
-    faulty: '"PermitLocalCommand=no", "StrictHostKeyChecking=no",',
+    correct: '"UpdateHostKeys=no",',
+    faulty: '"UpdateHostKeys=no", "StrictHostKeyChecking=no",',
     test: "test/drivers/ssh/open-ssh-host.integration.test.ts",
   },
   "kubernetes-overwrites-change": {

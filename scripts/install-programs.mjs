@@ -2,6 +2,7 @@
 // Provides the missing programs of programs.mjs: from conda-forge into the checkout, and with CI=true from Debian too.
 import { existsSync } from "node:fs";
 import { condaBinDirectory, fetchCondaPackage } from "./conda.mjs";
+import { unpackDebianPackage } from "./debian.mjs";
 import { addFetchedProgramsToPath, findProgram, locateProgram, programNames, programs } from "./programs.mjs";
 import { run } from "./run.mjs";
 
@@ -15,7 +16,10 @@ const table = programs;
  * @param {{ readonly isCi: boolean }} options
  */
 export function installPrograms({ isCi }) {
-  if (isCi) installDebianPackages(programNames);
+  if (isCi) {
+    installDebianPackages(programNames);
+    for (const each of programNames.filter(isMissing).flatMap((name) => table[name].unpacked ?? [])) unpackDebianPackage(each);
+  }
   const isComplete = fetchPrograms(programNames);
   if (isCi && !isComplete) {
     console.error("error: CI=true requires the programs from conda-forge");

@@ -4,11 +4,13 @@
 import { accessSync, constants, existsSync, readdirSync, statSync } from "node:fs";
 import { delimiter, isAbsolute, join } from "node:path";
 import { condaBinDirectory } from "./conda.mjs";
+import { unpackedDirectory } from "./debian.mjs";
 
 /**
  * @typedef {object} Program
  * @property {string} [debian] The Debian package, which `npm run test:integration` installs with CI=true.
  * @property {import("./conda.mjs").CondaPackage} [conda] The package that `npm run test:integration` fetches into the checkout.
+ * @property {import("./debian.mjs").DebianPackage} [unpacked] A package of a newer Debian, which it unpacks into the checkout.
  * @property {true} [isPinned] The conda package is fetched even if the system has the program.
  * @property {() => string | null} [locate] Finds a program or file that is not looked up on the PATH.
  */
@@ -19,6 +21,7 @@ const coredns = { name: "coredns", version: "1.8.4" };
 const helm = { name: "kubernetes-helm", version: "4.2.0" };
 const mysqlServer = { name: "mysql-server", version: "8.4.2" };
 const python2 = { name: "python", version: "2.7.15" };
+const sudoRs = { suite: "trixie", name: "sudo-rs" };
 const kubernetesClient = { name: "kubernetes-client", version: kubernetesVersion };
 const kubernetesServer = { name: "kubernetes-server", version: kubernetesVersion };
 
@@ -84,6 +87,7 @@ export const programs = {
   ssh: { debian: "openssh-client" },
   sshd: { debian: "openssh-server" },
   sudo: { debian: "sudo" },
+  "sudo-rs": { unpacked: sudoRs, locate: () => existing(join(unpackedDirectory(sudoRs), "usr/lib/cargo/bin/sudo")) },
   "systemd-analyze": { debian: "systemd" },
   tcsh: { debian: "tcsh" },
   // The directory with the programs under their usual names.

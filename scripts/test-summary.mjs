@@ -126,9 +126,10 @@ function listMissing(notRun) {
 /** @param {string} name */
 function describeRemedy(name) {
   if (name === "root") return "run as root";
-  const { debian, conda } = table[name] ?? {};
+  const { debian, conda, unpacked } = table[name] ?? {};
   const sources = [
     ...(debian === undefined ? [] : [`apt-get install ${debian}`]),
+    ...(unpacked === undefined ? [] : [`let CI=true unpack ${unpacked.name} from Debian ${unpacked.suite}`]),
     ...(conda === undefined ? [] : [`let micromamba fetch ${conda.name}`]),
   ];
   return optIn[name] ?? (sources.join(", or ") || "not permitted or not supported on this machine");

@@ -139,7 +139,7 @@ function refuseMisplaced(
     if (root !== "/") throw new AppError("usage", { reason: foreignText(usage.rootOfCluster) });
     return;
   }
-  if ((askPass ?? askBecomePass) === true)
+  if ((askPass ?? askBecomePass) === true && command !== "init")
     throw new AppError("usage", { reason: foreignText(usage.passwordsNeedFile) });
   const misplaced = planningOptionIn(options);
   if (misplaced !== null) throw new AppError("usage", { reason: foreignText(usage.needsFile(misplaced)) });

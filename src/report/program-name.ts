@@ -1,5 +1,6 @@
 // Stores the name and the language with which the operator called this program, so that suggested commands repeat them.
 import type { Language } from "./language.ts";
+import { isUnderSudo } from "./sudo.ts";
 
 export const defaultProgramName = "perennial";
 
@@ -15,7 +16,7 @@ export function setProgramName(called: string): void {
 }
 
 export function programName(): string {
-  return name;
+  return isUnderSudo() ? `sudo ${name}` : name;
 }
 
 /** Makes suggested commands end with `--lang`. The program calls this at most once, at startup. */

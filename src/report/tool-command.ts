@@ -3,6 +3,7 @@
 import { flags } from "./flags.ts";
 import { defaultProgramName, languageArguments, programName } from "./program-name.ts";
 import { shellQuote } from "./shell.ts";
+import { isUnderSudo } from "./sudo.ts";
 
 /** The options with which Perennial was called, as far as they affect suggested commands. */
 export interface Invocation {
@@ -55,10 +56,10 @@ export function plainTool(args: string): string {
 
 /**
  * Returns a Perennial command line to run on another machine.
- * It uses the default program name, whatever the name is on this machine.
+ * It uses the default program name, whatever the name is on this machine. Under sudo it keeps the path, which `secure_path` may lack.
  */
 export function remoteTool(args: string): string {
-  return toolCommand([], defaultProgramName)(args);
+  return toolCommand([], isUnderSudo() ? programName() : defaultProgramName)(args);
 }
 
 /**
@@ -66,7 +67,7 @@ export function remoteTool(args: string): string {
  * The prefix is omitted with `-f`, because the cluster file configures sudo per node.
  */
 export function sudoCommand(tool: Tool, args: string): string {
-  return tool.isCluster ? tool(args) : `sudo ${tool(args)}`;
+  return tool.isCluster || isUnderSudo() ? tool(args) : `sudo ${tool(args)}`;
 }
 
 /** Returns the arguments `--root ROOT`, or an empty list if `root` is `/`. */
@@ -104,7 +105,7 @@ const optionsByCommand: Readonly<Record<string, readonly string[]>> = {
   // Only a few commands accept collected facts. All others are run on the node.
   check: [...clusterWords, ...fileWords, ...scopeWords, flags.facts],
   diagnose: [...clusterWords, ...fileWords, flags.facts],
-  init: [...fileWords, ...liveWords],
+  init: ["-k", "-K", ...fileWords, ...liveWords],
   collect: [flags.root],
   inspect: [flags.facts],
   lab: [],

@@ -106,7 +106,7 @@ describe("the commands of a guide with a cluster file", needs("openssl"), () => 
   }
 
   it("recover the cluster", async () => {
-    const commands = readCommands("recover.md", "Recover the cluster").replace(
+    const commands = readCommands("recover.md", "Recover the cluster").replaceAll("sudo ", "").replace(
       /^perennial$/m,
       "$& || test $? = 3",
     );

@@ -29,6 +29,7 @@ type CapabilityName =
   | "root"
   | "ssh-passwords"
   | "ssh-server"
+  | "sudo-site"
   | "systemd";
 
 /** A program of scripts/programs.mjs, or a capability of this machine. */
@@ -102,6 +103,11 @@ const capabilities: Readonly<Record<CapabilityName, Capability>> = {
   },
   // sshd has to be root to log a user in.
   "ssh-server": { requires: ["root", "sshd", "ssh"] },
+  // test/support/sudo-site.sh puts an overlay on its /etc.
+  "sudo-site": {
+    requires: ["ssh-server", "sudo", "ip", "openssl", "bash"],
+    probe: () => inScratchDirectory("grep -qw overlay /proc/filesystems && unshare --mount --net --pid --uts --fork true"),
+  },
   systemd: { requires: ["ssh-server", "ip", "systemd-analyze"], probe: canHaveSystemd },
 };
 

@@ -10,6 +10,7 @@ import { stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import { parseClusterFile } from "../../core/profile/cluster-file.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { listAuthorityNames, type ProfileNames } from "../../core/profile/profile-names.ts";
+import { findUserSession } from "../../drivers/system/user-session.ts";
 import { orUnreadable, peekConfigFile, readConfigFile } from "./config-file.ts";
 import {
   apiProfileIds,
@@ -184,18 +185,20 @@ function expandHomeInConnection(reach: NodeConnection): NodeConnection {
       return reach;
     case "root":
       return { ...reach, root: expandHome(reach.root) };
-    case "ssh":
+    case "ssh": {
+      const home = reach.asInvokingUser === true ? findUserSession()?.home : undefined;
       return {
         ...reach,
-        identityFile: reach.identityFile === null ? null : expandHome(reach.identityFile),
-        sshConfig: reach.sshConfig === null ? null : expandHome(reach.sshConfig),
+        identityFile: reach.identityFile === null ? null : expandHome(reach.identityFile, home),
+        sshConfig: reach.sshConfig === null ? null : expandHome(reach.sshConfig, home),
         ...(reach.sudoPasswordFile === undefined
           ? {}
-          : { sudoPasswordFile: expandHome(reach.sudoPasswordFile) }),
+          : { sudoPasswordFile: expandHome(reach.sudoPasswordFile, home) }),
       };
+    }
   }
 }
 
-function expandHome(path: string): string {
-  return path === "~" || path.startsWith("~/") ? join(homedir(), path.slice(1)) : path;
+function expandHome(path: string, home?: string): string {
+  return path === "~" || path.startsWith("~/") ? join(home ?? homedir(), path.slice(1)) : path;
 }

@@ -1,7 +1,7 @@
 // Describes how the operator reaches a node without Perennial, for advice.
 import type { NodeAccess, NodeFile } from "../../core/model/checks/next-step.ts";
 import type { Cluster } from "../../core/model/cluster/cluster.ts";
-import { manualSshArguments } from "../../drivers/ssh/ssh-arguments.ts";
+import { describeManualSsh } from "../../drivers/ssh/ssh-arguments.ts";
 
 /** Adds to a file the SSH arguments or the root directory of its node. */
 export function withNodeAccess({ nodes }: Cluster, file: NodeFile): NodeFile {
@@ -11,7 +11,7 @@ export function withNodeAccess({ nodes }: Cluster, file: NodeFile): NodeFile {
     reach.kind === "root"
       ? { root: reach.root }
       : {
-          ssh: manualSshArguments({ reach, sshConfig: reach.sshConfig ?? undefined }),
+          ...describeManualSsh({ reach, sshConfig: reach.sshConfig ?? undefined }),
           sudo: reach.sudo,
         };
   return { ...file, access };

@@ -4,6 +4,7 @@ import type { Cluster, KubeconfigSelection } from "../../core/model/cluster/clus
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { resolveParams } from "../../core/profile/profile.ts";
+import { type LoginRequest, resolveHostKeys, tryLogins } from "./log-in.ts";
 import type { ProfileChoice } from "./profile-registry.ts";
 import { apiProfileIds, findProfile, isReadOnly } from "./profile-registry.ts";
 import {
@@ -36,6 +37,8 @@ export interface TargetRequest extends Omit<ClusterOptions, "passwords">, Kubeco
   /** Called with a valid cluster file, before anything is opened. */
   readonly onClusterFile: (cluster: Cluster, path: string) => Promise<void>;
   readonly askPasswords: () => Promise<Passwords>;
+  /** Called if there are SSH nodes. With prompts, all of them are connected at once, instead of on first use. */
+  readonly prepareLogin?: () => LoginRequest;
 }
 
 /**
@@ -101,6 +104,15 @@ async function openClusterFile(path: string, request: TargetRequest): Promise<Ta
   const wanted = { id: id ?? cluster.profile, params: { ...cluster.params, ...params } };
   const { choice } = await loadChoice(wanted, request.isProfileOptional);
   const target = await openCluster(cluster, { ...request, choice, passwords: await request.askPasswords() });
+  const logins = target.places.flatMap((place) => place.login ?? []);
+  const login = logins.length === 0 ? undefined : request.prepareLogin?.();
+  try {
+    // The command reports the remaining failures when it reads the nodes.
+    if (login?.prompts) await resolveHostKeys(await tryLogins(logins, login), login);
+  } catch (error) {
+    await closeTarget(target);
+    throw error;
+  }
   return { ...target, path: resolve(path) };
 }
 

@@ -1,5 +1,5 @@
 // Reads, tests and replaces the operator's own kubeconfig files.
-import { stat, writeFile } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { certificatesIn } from "../../core/checks/observe.ts";
 import { readClusterAccess, withEntryContext } from "../../core/formats/cluster-access.ts";
 import { type KubeconfigFile, parseKubeconfigInput } from "../../core/formats/kubeconfig-input.ts";
@@ -12,6 +12,7 @@ import {
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { OperatorKubeconfig, OtherServer } from "../../core/plan/access/contexts.ts";
+import { createOperatorFile } from "../../drivers/files/operator-files.ts";
 import { kubeSource, readInput } from "../../drivers/kubernetes/client/kube-source.ts";
 import { readBoundedFile, readPem } from "../../drivers/kubernetes/client/kubeconfig-files.ts";
 import { connectKubeClient } from "../../drivers/kubernetes/client/open-kube-client.ts";
@@ -122,7 +123,7 @@ export async function replaceKubeconfig(
       await withReplacement(
         resolved,
         async (replace) => {
-          await writeFile(backup, old, { flag: "wx", mode: 0o600, flush: true });
+          createOperatorFile(backup, old, 0o600);
           await failpointsFromEnvironment(environment).hit("kubeconfig.after-backup");
           await replace(bytes);
         },

@@ -8,6 +8,7 @@ import type { RunningCommand } from "../../core/model/cluster/processes.ts";
 import type { PodLog } from "../../drivers/kubernetes/pod-logs.ts";
 import type { Dial } from "../../drivers/network/dial.ts";
 import { type RuntimeName, runtimeNames } from "../../drivers/runtime/pod-runtime.ts";
+import type { SshLogin } from "../../drivers/ssh/open-ssh-host.ts";
 import type { LivenessCheck } from "../../drivers/system/processes.ts";
 import type { LiveNodePorts } from "../../engine/ports/live.ts";
 import type { Processes, StateDirectory } from "../../engine/ports/state.ts";
@@ -43,6 +44,8 @@ export type PlaceStore = WritableStore & PreflightStore & ListingStore & { close
 export interface Place extends ReadableNode {
   /** The node's entry in the cluster file. Null without a cluster file. */
   readonly node: ClusterNode | null;
+  /** Defined for a node that is reached over SSH. */
+  readonly login?: SshLogin;
   /** False in files-only mode, in which no process or listener is contacted. */
   readonly canConnect: boolean;
   /** Opens connections to the node's listeners. If undefined, they are opened directly from this machine. */

@@ -33,7 +33,8 @@ export function openSshPlace(node: ClusterNode, options: SshPlaceOptions): Place
   if (reach.kind !== "ssh") throw new TypeError(`${name} is not reached through SSH`);
   const { sshConfig } = reach;
   const config = sshConfig === null ? {} : { sshConfig };
-  return openHostPlace(openSshHost({ ...config, ...options.ssh, name, reach }), node, options);
+  const host = openSshHost({ ...config, ...options.ssh, name, reach });
+  return { ...openHostPlace(host, node, options), login: host };
 }
 
 /**

@@ -89,6 +89,12 @@ export function addInit(program: Command, { io, messages: words, done }: Command
   addLiveOptions(init, words, "only-looks")
     .option("--node <name=address>", words.options.node, collect, [])
     .option("--worker <name=address>", words.options.worker, collect, [])
+    .option("--ssh-user <user>", words.options.sshUser)
+    .option("--ssh-key <file>", words.options.sshKey)
+    .option("--ssh-port <port>", words.options.sshPort)
+    .option("--ssh-jump <host>", words.options.sshJump)
+    .option("-k, --ask-pass", words.options.askPass)
+    .option("-K, --ask-become-pass", words.options.askBecomePass)
     .option("--out <file>", words.options.outCluster, "cluster.yaml")
     .action(async (_: unknown, command: Command) => {
       const { runInit } = await import("./init/init.ts");

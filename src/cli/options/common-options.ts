@@ -42,7 +42,7 @@ const commonOptions: Readonly<Record<string, readonly string[]>> = {
   "runs prune": ["file", "keep", "older-than", "yes"],
   job: ["profile", "set", "kubeconfig", "image", "schedule", "run", "wait"],
   serve: ["listen", "web-config", "notify", "state-dir", "scan-interval", "print-rules", "simulate"],
-  init: ["node", "worker", "out"],
+  init: ["node", "worker", "ssh-user", "ssh-key", "ssh-port", "ssh-jump", "ask-pass", "out"],
   "lab up": ["dir", "hosts", "workers", "like", "files-only"],
 };
 

@@ -14,6 +14,7 @@ import { exitCodeOfError, exitCodes } from "../exit-codes.ts";
 import { isKubectlPlugin } from "../terminal/called-name.ts";
 import type { Io } from "../terminal/io.ts";
 import { getKubeSession } from "./kube-session.ts";
+import { askPasswords, createLoginPrompts } from "./login-prompts.ts";
 import { refuseOverriddenFlags, warnOfOtherCluster } from "./named-cluster.ts";
 import { type NodeOptions, nodeArguments } from "./options.ts";
 import { parseLiveChoice, parseProfileChoice } from "./requests.ts";
@@ -96,6 +97,7 @@ async function withTargetOf<T>(
     isForRuns: options.isForRuns === true,
     isProfileOptional,
     askPasswords: passwords,
+    prepareLogin: () => ({ prompts: createLoginPrompts(io), signal: io.signal }),
     onClusterFile: (cluster, path) => reviewClusterFile(cluster, path, options, io),
   });
   try {
@@ -261,19 +263,4 @@ export async function loadKubeconfigText<T>(
   const isNeeded = answers.some((one) => "answer" in one && toResult(one.answer).skippedNodes !== undefined);
   const text = isNeeded ? await import("../../report/text/checks/in-cluster-text.ts") : undefined;
   return ({ skippedNodes }) => skippedNodes && text;
-}
-
-/**
- * Prompts for the SSH password, then for the sudo password. As in Ansible, an empty sudo password defaults to the SSH password.
- * The passwords stay in memory and never appear in arguments, the environment or files.
- * @throws AppError `input-unreadable`, `interrupted`, `declined`
- */
-async function askPasswords({ askPass, askBecomePass }: NodeOptions, io: Io): Promise<Passwords> {
-  const { passwords: words } = cliMessages(io.lang).ask;
-  const login = askPass === true ? await io.askSecret(words.ssh) : null;
-  const sudo = askBecomePass === true ? await io.askSecret(words.sudo(login !== null)) : null;
-  return {
-    ...(login === null ? {} : { sshPassword: () => Promise.resolve(login) }),
-    ...(sudo === null ? {} : { sudoPassword: () => Promise.resolve(sudo === "" ? (login ?? "") : sudo) }),
-  };
 }

@@ -4,8 +4,9 @@ import { fstatSync, writeSync } from "node:fs";
 import { setSuggestedFile } from "../../report/commands/cluster-file.ts";
 import { chooseLanguage, type Language } from "../../report/language.ts";
 import { defaultProgramName, repeatLanguage, setProgramName } from "../../report/program-name.ts";
+import { setSudoCall } from "../../report/sudo.ts";
 import { listFileNames } from "../options/suggested-file.ts";
-import { detectProgramName } from "./called-name.ts";
+import { detectProgramName, detectSudoCall } from "./called-name.ts";
 import type { Io } from "./io.ts";
 
 /**
@@ -18,6 +19,7 @@ export function terminal(lang: Language, words: readonly string[]): Io {
   let controller: AbortController | null = null;
   let unwritten: string | null = null;
   setProgramName(detectProgramName(env) ?? defaultProgramName);
+  if (!isReadByPrograms(words)) setSudoCall(detectSudoCall(env));
   if (lang !== chooseLanguage({ env }) && !isReadByPrograms(words)) repeatLanguage(lang);
   setSuggestedFile(listFileNames().unused);
   return {
@@ -138,7 +140,7 @@ async function* inputUntil(signal: AbortSignal): AsyncGenerator<Uint8Array> {
   }
 }
 
-/** Checks whether the suggested commands end up in JSON, YAML or the daemon's API, which must not depend on `--lang`. */
+/** Checks whether the suggested commands end up in JSON, YAML or the daemon's API, which must not depend on `--lang` or sudo. */
 function isReadByPrograms(words: readonly string[]): boolean {
   return (
     words.includes("serve") || /(?:^| )(?:-o|--output|--format)[ =]?(?:json|yaml)\b/.test(words.join(" "))

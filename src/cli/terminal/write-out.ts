@@ -1,6 +1,7 @@
 // Writes the file that `--out` names, readable only by its owner.
 import { accessSync, chmodSync, constants, lstatSync, writeFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { createOperatorFile } from "../../app/target/operator.ts";
 import { AppError } from "../../core/model/errors.ts";
 
 /**
@@ -8,6 +9,10 @@ import { AppError } from "../../core/model/errors.ts";
  */
 export function writeOut(path: string, content: string | Uint8Array, mode = 0o600): void {
   try {
+    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) {
+      createOperatorFile(path, content, mode);
+      return;
+    }
     writeFileSync(path, content, { mode });
     if (mode === 0o700) chmodSync(path, mode);
   } catch (cause) {
@@ -15,10 +20,10 @@ export function writeOut(path: string, content: string | Uint8Array, mode = 0o60
   }
 }
 
-/** Creates a file that only its owner can read. It never overwrites a file or follows a symlink. @throws AppError `out-failed` */
-export function writeNewFile(path: string, content: Uint8Array): void {
+/** Creates a file, by default a private one. It never overwrites a file or follows a symlink. @throws AppError `out-failed` */
+export function writeNewFile(path: string, content: string | Uint8Array, mode = 0o600): void {
   try {
-    writeFileSync(path, content, { mode: 0o600, flag: "wx" });
+    createOperatorFile(path, content, mode);
   } catch (cause) {
     throw outFailed(path, cause);
   }
@@ -27,8 +32,10 @@ export function writeNewFile(path: string, content: Uint8Array): void {
 /** Checks in advance that `writeNewFile` can create a file. @throws `existsError` if it exists; AppError `out-failed` */
 export function checkNewFile(path: string, existsError: AppError): void {
   try {
-    accessSync(dirname(path), constants.W_OK);
-    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return;
+    if (lstatSync(path, { throwIfNoEntry: false }) === undefined) {
+      accessSync(dirname(path), constants.W_OK);
+      return;
+    }
   } catch (cause) {
     throw outFailed(path, cause);
   }

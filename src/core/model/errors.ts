@@ -38,6 +38,15 @@ import type { UnsupportedFormat } from "./unreadable-input.ts";
 export interface ManualSshArgs {
   /** The `ssh` arguments with which the operator can connect to the host in the same way. */
   readonly ssh?: readonly string[];
+  /** The invoking user, if ssh ran as that user. */
+  readonly localUser?: string;
+}
+
+export interface UnknownHostKey extends ManualSshArgs {
+  readonly host: string;
+  readonly address: string;
+  readonly keyType: string;
+  readonly fingerprint: string;
 }
 
 /** The parameters of every error code. A code added here does not compile until `report` has a message for it. */
@@ -115,7 +124,7 @@ export interface ErrorParams {
     readonly path: string;
     /** The file that lists the node, or an unused name. */
     readonly instead: { readonly path: string; readonly exists: boolean };
-    /** The `--node` and `--worker` arguments. */
+    /** The `--node`, `--worker` and SSH arguments. */
     readonly nodeArgs: readonly string[];
   };
   /**
@@ -392,11 +401,9 @@ export interface ErrorParams {
   // --- remote hosts (drivers/ssh). `host` is the operator's name for the host, `detail` the message of ssh or the remote side.
   "ssh-missing": { readonly host: string; readonly program: string };
   /** `address` is in the form that `ssh-keygen -R` accepts: a name, or `[name]:port`. Nothing was sent to the host. */
-  "host-key-unknown": ManualSshArgs & {
-    readonly host: string;
-    readonly address: string;
-    readonly keyType: string;
-    readonly fingerprint: string;
+  "host-key-unknown": UnknownHostKey & {
+    /** The key of each host, if the errors of several hosts are reported together. */
+    readonly keys?: readonly UnknownHostKey[];
   };
   /** `file` and `line` locate the previously known key; they are null and 0 if ssh does not report them. */
   "host-key-changed": ManualSshArgs & {

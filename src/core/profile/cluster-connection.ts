@@ -19,10 +19,10 @@ import { isHost, resolveConfigPath, resolveOptionalPath } from "../config/config
 import type { NodeConnection } from "../model/cluster/cluster.ts";
 
 /** Checks a remote user name. A leading dash is rejected, because ssh would read it as an option. */
-const isUser = (value: string): boolean => /^[A-Za-z0-9_][A-Za-z0-9._\\@+-]{0,127}\$?$/.test(value);
-const isPort = (value: string): boolean => /^[1-9]\d{0,4}$/.test(value) && Number(value) <= 65_535;
+export const isUser = (value: string): boolean => /^[A-Za-z0-9_][A-Za-z0-9._\\@+-]{0,127}\$?$/.test(value);
+export const isPort = (value: string): boolean => /^[1-9]\d{0,4}$/.test(value) && Number(value) <= 65_535;
 /** `[USER@]HOST[:PORT]`, several with commas, or ssh:// addresses (ssh(1), -J). */
-const isJump = (value: string): boolean => /^[A-Za-z0-9_[][^\s\p{Cc}'"`$\\;&|<>()]*$/u.test(value);
+export const isJump = (value: string): boolean => /^[A-Za-z0-9_[][^\s\p{Cc}'"`$\\;&|<>()]*$/u.test(value);
 
 const sshFields = {
   user: v.optional(matching(isUser, "not-a-user")),
@@ -37,7 +37,11 @@ const nodeSshFields = { host: v.optional(host), ...sshFields };
 type NodeSsh = Partial<FieldValues<typeof nodeSshFields>>;
 
 /** The schema of the top-level `ssh:` mapping in a cluster file, which holds the SSH defaults for all nodes. */
-export const sshDefaults = mapping({ config: v.optional(filePath), ...sshFields });
+export const sshDefaults = mapping({
+  config: v.optional(filePath),
+  asInvokingUser: v.optional(boolean),
+  ...sshFields,
+});
 
 /** `USER@HOST:PORT`. User and port are optional, and an IPv6 address with a port needs brackets. */
 const login: ConfigSchema<NodeSsh> = v.pipe(
@@ -87,6 +91,7 @@ export function toConnection(
     sshConfig: resolveOptionalPath(file, defaults?.config),
     sudo: ssh?.sudo ?? defaults?.sudo ?? false,
     ...(sudoPasswordFile === null ? {} : { sudoPasswordFile }),
+    ...(defaults?.asInvokingUser === true && { asInvokingUser: true }),
   };
 }
 

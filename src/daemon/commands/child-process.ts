@@ -35,6 +35,7 @@ export function toolEnvironment(): NodeJS.ProcessEnv {
     "NODE_EXTRA_CA_CERTS",
     "PERENNIAL_CALLED",
     "PERENNIAL_ERROR_FORMAT",
+    "SUDO_COMMAND",
   ]);
   const inherited = Object.entries(process.env).filter(([name]) => !unset.has(name));
   return { ...Object.fromEntries(inherited), PERENNIAL_LANG: "en", [unattendedVariable]: "1" };

@@ -9,6 +9,7 @@ import { AppError } from "../../core/model/errors.ts";
 import type { ArchiveRequest, Archives, WrittenArchive } from "../../engine/ports/archives.ts";
 import type { Failpoints } from "../../engine/ports/environment.ts";
 import { writeFailed } from "../files/directory-handles.ts";
+import { giveToOperator } from "../files/operator-files.ts";
 import { withWriteErrors, hit, removeQuietly, temporaryName } from "../files/temporary-file.ts";
 import { errnoOf } from "../system/errno.ts";
 import { encryptStream, type EncryptedStream } from "./age.ts";
@@ -79,6 +80,7 @@ async function writeFile(
   const flags = O_CREAT | O_EXCL | O_NOFOLLOW | O_WRONLY;
   const file = await writing(path, "create", () => open(path, flags, 0o600));
   try {
+    withWriteErrors(path, "create", () => giveToOperator(file.fd, path));
     let isFirst = true;
     for await (const chunk of hashChunks(chunks, hash)) {
       signal?.throwIfAborted();

@@ -1,23 +1,14 @@
 // Writes CSRs into the operator's output directory on this machine. The path is never resolved below a node's root.
 //
 // Outputs: DIR (0755 if created) and DIR/NAME.csr (0644). Files are replaced by rename, so a symlink is never followed.
-import {
-  closeSync,
-  fsyncSync,
-  lstatSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  writeSync,
-} from "node:fs";
-import { constants } from "node:fs";
+import { lstatSync, readFileSync, renameSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
 import { parsePem } from "../../core/pki/pem.ts";
 import { isRequestLabel } from "../../core/plan/external-ca/parse-pending.ts";
 import { errnoOf } from "../system/errno.ts";
+import { createOperatorDirectory, createOperatorFile } from "./operator-files.ts";
 
 /** An existing file that is larger than this is not a CSR. */
 const limitBytes = 64 * 1024;
@@ -27,7 +18,7 @@ export function writeCsrFile(directory: string, name: string, pem: Uint8Array): 
   const dir = resolve(directory);
   const path = join(dir, name);
   try {
-    mkdirSync(dir, { recursive: true, mode: 0o755 });
+    createOperatorDirectory(dir);
     if (isSame(path, pem)) return path;
     writeSibling(dir, path, pem);
     return path;
@@ -48,15 +39,8 @@ function isSame(path: string, pem: Uint8Array): boolean {
 }
 
 function writeSibling(directory: string, path: string, pem: Uint8Array): void {
-  const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;
   const temporary = join(directory, `.perennial-${process.pid}.csr`);
-  const file = openSync(temporary, O_CREAT | O_EXCL | O_NOFOLLOW | O_WRONLY, 0o644);
-  try {
-    writeSync(file, pem);
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
-  }
+  createOperatorFile(temporary, pem, 0o644);
   renameSync(temporary, path);
 }
 

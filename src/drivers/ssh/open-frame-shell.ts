@@ -76,15 +76,25 @@ export async function openFrameShell(options: ShellStartOptions): Promise<FrameS
     out: createMarkerReader(child.stdout),
     err: createMarkerReader(child.stderr),
   };
+  let isPrompting = false;
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(
-      () => reject(new OpeningFailed({ kind: "late", words: stderrTail.text() + opening.err.pendingText() })),
-      options.timeoutMs,
-    );
+    timer = setTimeout(() => {
+      if (!isPrompting)
+        reject(new OpeningFailed({ kind: "late", words: stderrTail.text() + opening.err.pendingText() }));
+    }, options.timeoutMs);
   });
+  // The time that the operator takes to type a password does not count.
+  const untimed = (ask: () => Promise<string>) => async (): Promise<string> => {
+    isPrompting = true;
+    const password = await ask();
+    isPrompting = false;
+    timer?.refresh();
+    return password;
+  };
+  const sudo = options.sudo?.password ? { password: untimed(options.sudo.password) } : options.sudo;
   try {
-    const ready = await Promise.race([begin(opening), late]);
+    const ready = await Promise.race([begin({ ...opening, sudo }), late]);
     return createFrameShell(opening, ready);
   } catch (error) {
     child.kill("SIGKILL");

@@ -6,7 +6,9 @@ import { AppError, isAppError } from "../../core/model/errors.ts";
 import { readSecretSetting } from "../files/secret-file.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
 import type { Host } from "../system/host.ts";
+import { findUserSession } from "../system/user-session.ts";
 import type { FrameShell } from "./frame-shell.ts";
+import { storeHostKey } from "./host-keys.ts";
 import { generateMarkerToken } from "./local-host.ts";
 import { openFrameShell, OpeningFailed } from "./open-frame-shell.ts";
 import { createPooledHost } from "./pooled-host.ts";
@@ -18,11 +20,12 @@ import {
   shellArguments,
   type SshConnectionConfig,
   type SshReach,
-  manualSshArguments,
+  describeManualSsh,
 } from "./ssh-arguments.ts";
 import { toLoginError, toShellError } from "./ssh-errors.ts";
 import { openForwards, type Forwards } from "./ssh-forwards.ts";
 import { startMaster, type SshMaster } from "./ssh-master.ts";
+import { readSshSettings } from "./ssh-settings.ts";
 
 export interface OpenSshHostOptions {
   readonly name: string;
@@ -42,6 +45,21 @@ export interface OpenSshHostOptions {
   /** The SSH client program. Defaults to `ssh`. */
   readonly sshProgram?: string;
 }
+
+/** The steps of a login in which the operator can take part. */
+export interface SshLogin {
+  /**
+   * Connects and becomes root. If sudo needs a password and none is configured, `askSudoPassword` provides it.
+   * After a failure, the host's next call fails in the same way without connecting, so that timeouts do not add up.
+   */
+  logIn(signal: AbortSignal, askSudoPassword?: () => Promise<string>): Promise<void>;
+  /** Returns the value of a lowercase keyword in the host's SSH configuration. */
+  readSetting(keyword: string): Promise<string>;
+  /** Adds the host's key to the known hosts, if it is unknown and has this fingerprint. */
+  storeHostKey(fingerprint: string): Promise<void>;
+}
+
+export type SshHost = Host & SshLogin;
 
 interface Connection {
   readonly directory: RuntimeDirectory;
@@ -71,22 +89,30 @@ function passwordIn({ sudoPasswordFile }: SshReach): OpenSshHostOptions["sudoPas
  * AppError ssh-missing, host-key-unknown, host-key-changed, login-refused, host-unreachable, host-unfit, sudo-refused, host-lost,
  * command-failed or endpoint-unreachable.
  */
-export function openSshHost(options: OpenSshHostOptions): Host {
+export function openSshHost(options: OpenSshHostOptions): SshHost {
   const { name, reach, connectTimeoutMs: timeoutMs = getDeadlineMs("sshLogin") } = options;
-  const ssh: SshProgram = { host: name, program: options.sshProgram ?? "ssh" };
+  const user = reach.asInvokingUser === true ? findUserSession() : null;
+  const ssh: SshProgram = { host: name, program: options.sshProgram ?? "ssh", user };
+  const destination = { reach, sshConfig: options.sshConfig };
   const login = once(options.sshPassword);
-  const sudo = reach.sudo ? { password: once(options.sudoPassword ?? passwordIn(reach)) } : null;
+  let sudoPassword = once(options.sudoPassword ?? passwordIn(reach));
+  let failedLogin: AppError | null = null;
   let current: Promise<Connection> | null = null;
   let refusal: AppError | null = null;
   let last: SshMaster | null = null;
 
   async function dial(): Promise<Connection> {
-    const directory = createRuntimeDirectory(options.runtimeDirectory);
-    const place = { reach, sshConfig: options.sshConfig, controlPath: join(directory.path, "m") };
+    const directory = createRuntimeDirectory({
+      parent: options.runtimeDirectory,
+      owner: user,
+      runsPrograms: login !== null,
+    });
+    const place = { ...destination, controlPath: join(directory.sockets, "m") };
     try {
-      const common = { ssh, place, directory: directory.path };
+      const common = { ssh, place, directory: directory.sockets };
       const master = await startMaster({
         ...common,
+        directory: directory.path,
         markerToken: generateMarkerToken(),
         password: login,
         timeoutMs,
@@ -101,7 +127,9 @@ export function openSshHost(options: OpenSshHostOptions): Host {
   }
 
   async function connection(): Promise<Connection> {
-    if (refusal) throw refusal;
+    const failure = refusal ?? failedLogin;
+    failedLogin = null;
+    if (failure) throw failure;
     const known = await current?.catch(() => null);
     if (known?.master.isAlive()) return known;
     if (known) await disconnect(known);
@@ -136,6 +164,7 @@ export function openSshHost(options: OpenSshHostOptions): Host {
   async function openOver({ place, master }: Connection, withinMs: number): Promise<FrameShell> {
     const start = (code: string) => startSsh(ssh, shellArguments(place, code));
     last = master;
+    const sudo = reach.sudo ? { password: sudoPassword } : null;
     return openFrameShell({ markerToken: generateMarkerToken(), start, timeoutMs: withinMs, sudo });
   }
 
@@ -143,8 +172,7 @@ export function openSshHost(options: OpenSshHostOptions): Host {
   function withSshArguments(error: unknown): unknown {
     const code = withManualCommand.find((one) => isAppError(error, one));
     if (code === undefined || !isAppError(error, code)) return error;
-    const sshArgs = manualSshArguments({ reach, sshConfig: options.sshConfig });
-    return new AppError(code, { ...error.params, ssh: sshArgs }, { cause: error.cause });
+    return new AppError(code, { ...error.params, ...describeManualSsh(destination) }, { cause: error.cause });
   }
 
   function explained(error: OpeningFailed): unknown {
@@ -216,7 +244,28 @@ export function openSshHost(options: OpenSshHostOptions): Host {
       if (known) await disconnect(known);
     },
   });
-  return host;
+
+  async function logIn(signal: AbortSignal, askSudoPassword?: () => Promise<string>): Promise<void> {
+    let known = sudoPassword;
+    if (askSudoPassword) sudoPassword ??= () => (known = askSudoPassword)();
+    failedLogin = null;
+    try {
+      await host.sh(":", { signal });
+    } catch (error) {
+      if (isAppError(error)) failedLogin = error;
+      throw error;
+    } finally {
+      // A later shell may reuse the answer, but must not prompt during a run.
+      sudoPassword = known;
+    }
+  }
+
+  return {
+    ...host,
+    logIn,
+    readSetting: async (keyword) => (await readSshSettings(ssh, destination))(keyword),
+    storeHostKey: (fingerprint) => storeHostKey(ssh, destination, fingerprint),
+  };
 }
 
 function isFull(error: unknown): boolean {

@@ -2,11 +2,15 @@
 // and known hosts, and may update the known hosts.
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { AppError } from "../../core/model/errors.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
+import { spawnAs, type UserSession } from "../system/user-session.ts";
 
 export interface SshProgram {
   /** The operator's name for the host, used in errors. */
   readonly host: string;
   readonly program: string;
+  /** The user to run as, or null for the user of this process. */
+  readonly user: UserSession | null;
 }
 
 /** Returns the environment without the variables that would let ssh open a password dialog. `detached` removes the terminal. */
@@ -18,14 +22,14 @@ function quietEnvironment(): Record<string, string | undefined> {
 }
 
 export function startSsh(
-  { program }: SshProgram,
+  { program, user }: SshProgram,
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
 ): ChildProcessWithoutNullStreams {
+  if (user) return spawnAs(user, [program, ...args], { SSH_ASKPASS_REQUIRE: "never", ...env });
   return spawn(program, args, { stdio: "pipe", detached: true, env: { ...quietEnvironment(), ...env } });
 }
 
-const stopMs = 10_000;
 const limitBytes = 65_536;
 
 export interface SshResult {
@@ -35,11 +39,15 @@ export interface SshResult {
 }
 
 /** Runs a short ssh command and returns its exit code and output. Kills it after 10 s. @throws AppError ssh-missing */
-export function runSshCommand(ssh: SshProgram, args: readonly string[]): Promise<SshResult> {
+export function runSshCommand(
+  ssh: SshProgram,
+  args: readonly string[],
+  env: Readonly<Record<string, string>> = {},
+): Promise<SshResult> {
   return new Promise((resolve, reject) => {
-    const child = startSsh(ssh, args);
+    const child = startSsh(ssh, args, env);
     let [stdout, stderr] = ["", ""];
-    const timer = setTimeout(() => child.kill("SIGKILL"), stopMs);
+    const timer = setTimeout(() => child.kill("SIGKILL"), getDeadlineMs("sshConnect"));
     child.stdin.on("error", () => undefined);
     child.stdin.end();
     child.stdout.on("data", (chunk: Buffer) => (stdout = (stdout + chunk.toString()).slice(0, limitBytes)));

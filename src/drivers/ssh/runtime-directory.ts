@@ -1,10 +1,25 @@
 // Creates the private (0700) directory for one host's SSH sockets, with a path short enough for a socket address. Also removes
 // the same user's directories that killed processes left behind.
-import { chmodSync, lstatSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import {
+  accessSync,
+  chmodSync,
+  chownSync,
+  constants,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmdirSync,
+  rmSync,
+  unlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import { makeReason } from "../../core/model/reason.ts";
+import type { InvokingUser } from "../system/invoking-user.ts";
 import { isGone } from "../system/processes.ts";
 
 /**
@@ -12,19 +27,33 @@ import { isGone } from "../system/processes.ts";
  * characters to the socket name `m` while creating it.
  */
 const longestBase = 104 - 1 - "/perennial-ssh-4194304-XXXXXX/m".length - 17;
+/** The subdirectory for the sockets of another user, who cannot replace it with a link. */
+const userDirectory = "u";
 const prefix = "perennial-ssh-";
 
 export interface RuntimeDirectory {
+  /** Only the user of this process can write here. */
   readonly path: string;
+  /** The directory for the sockets, which belongs to the user who runs ssh. */
+  readonly sockets: string;
   remove(): void;
 }
 
+export interface RuntimeDirectoryOptions {
+  /** Replaces the default location. */
+  readonly parent?: string | undefined;
+  /** The user who runs ssh, or null for the user of this process. */
+  readonly owner: InvokingUser | null;
+  /** Avoids file systems that are mounted with `noexec`. */
+  readonly runsPrograms: boolean;
+}
+
 /**
- * Creates a socket directory in `wanted` or the default location.
+ * Creates a socket directory.
  * @throws AppError value-invalid if the path is too long for a socket
  */
-export function createRuntimeDirectory(wanted: string | undefined): RuntimeDirectory {
-  const base = wanted ?? defaultBase();
+export function createRuntimeDirectory(options: RuntimeDirectoryOptions): RuntimeDirectory {
+  const { owner, parent: base = chooseBase(options) } = options;
   if (Buffer.byteLength(base) > longestBase) {
     throw new AppError("value-invalid", {
       what: makeReason("value-path"),
@@ -33,17 +62,59 @@ export function createRuntimeDirectory(wanted: string | undefined): RuntimeDirec
     });
   }
   sweep(base);
-  const path = mkdtempSync(join(base, `${prefix}${process.pid}-`));
-  chmodSync(path, 0o700);
-  return { path, remove: () => rmSync(path, { recursive: true, force: true }) };
+  const path = createIn(base);
+  chmodSync(path, owner ? 0o711 : 0o700);
+  const sockets = owner ? join(path, userDirectory) : path;
+  if (owner) {
+    mkdirSync(sockets, 0o700);
+    chownSync(sockets, owner.uid, owner.gid);
+  }
+  return { path, sockets, remove: () => remove(path) };
 }
 
-function defaultBase(): string {
+function createIn(base: string): string {
+  return mkdtempSync(join(base, `${prefix}${process.pid}-`));
+}
+
+function chooseBase({ owner, runsPrograms }: RuntimeDirectoryOptions): string {
   const runtime = process.env["XDG_RUNTIME_DIR"];
-  const directories = [...(runtime === undefined ? [] : [runtime]), tmpdir(), "/tmp"];
-  const fits = (path: string): boolean => path.length <= longestBase && isOwn(path);
   // After `su`, XDG_RUNTIME_DIR can belong to another user.
-  return directories.find((path) => (path === runtime ? fits(path) : path.length <= longestBase)) ?? "/tmp";
+  const own = [...(runtime !== undefined && isOwn(runtime) ? [runtime] : []), tmpdir()];
+  const shared = ["/tmp", "/run", "/var/tmp", "/var/lib"];
+  const directories = owner ? shared : [...own, ...shared, homedir()];
+  return (
+    directories.find((path) => path.length <= longestBase && (!runsPrograms || allowsPrograms(path))) ??
+    "/tmp"
+  );
+}
+
+function allowsPrograms(base: string): boolean {
+  let path: string | undefined;
+  try {
+    path = createIn(base);
+    writeFileSync(join(path, "program"), "", { mode: 0o700 });
+    accessSync(join(path, "program"), constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  } finally {
+    if (path !== undefined) remove(path);
+  }
+}
+
+/** Removes a runtime directory. It does not descend below the other user's directory, where a link could redirect it. */
+function remove(path: string): void {
+  const sockets = join(path, userDirectory);
+  try {
+    if (existsSync(sockets)) {
+      for (const name of readdirSync(sockets)) unlinkSync(join(sockets, name));
+      rmdirSync(sockets);
+    }
+  } catch {
+    // The directory is in use. The next command tries again.
+    return;
+  }
+  rmSync(path, { recursive: true, force: true });
 }
 
 function isOwn(path: string): boolean {
@@ -54,7 +125,6 @@ function sweep(base: string): void {
   for (const name of readdirSync(base)) {
     const pid = /^perennial-ssh-(\d+)-\w{6}$/.exec(name)?.[1];
     const path = join(base, name);
-    if (pid !== undefined && isGone(Number(pid)) && isOwn(path))
-      rmSync(path, { recursive: true, force: true });
+    if (pid !== undefined && isGone(Number(pid)) && isOwn(path)) remove(path);
   }
 }

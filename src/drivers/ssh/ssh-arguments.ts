@@ -1,15 +1,20 @@
 // Builds argument arrays for the system's OpenSSH client.
 import type { NodeConnection } from "../../core/model/cluster/cluster.ts";
 import { hostPort } from "../../core/model/cluster/live.ts";
+import type { ManualSshArgs } from "../../core/model/errors.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
 import type { StreamTarget } from "../system/host.ts";
+import { findInvokingUser } from "../system/invoking-user.ts";
 
 export type SshReach = Extract<NodeConnection, { readonly kind: "ssh" }>;
 
-export interface SshConnectionConfig {
+export interface SshDestination {
   readonly reach: SshReach;
   /** The file for `ssh -F`; undefined to use the user and system configuration. */
   readonly sshConfig: string | undefined;
+}
+
+export interface SshConnectionConfig extends SshDestination {
   readonly controlPath: string;
 }
 
@@ -17,10 +22,7 @@ export interface SshConnectionConfig {
 const quiet = ["-T", "-x", "-a"] as const;
 
 /** Returns the connection options that the operator specified: configuration file, user, port, identity and jump host. */
-function connectionArguments({
-  reach,
-  sshConfig,
-}: Pick<SshConnectionConfig, "reach" | "sshConfig">): readonly string[] {
+function connectionArguments({ reach, sshConfig }: SshDestination): readonly string[] {
   return [
     ...(sshConfig === undefined ? [] : ["-F", sshConfig]),
     ...(reach.user === null ? [] : ["-l", reach.user]),
@@ -56,7 +58,28 @@ export function masterArguments(place: SshConnectionConfig, usesPassword: boolea
       "ServerAliveCountMax=3",
       "ClearAllForwardings=yes",
       "PermitLocalCommand=no",
+      // Otherwise, ssh would store keys that the operator has not seen.
+      "UpdateHostKeys=no",
       ...(usesPassword ? ["NumberOfPasswordPrompts=1"] : ["BatchMode=yes"]),
+    ]),
+    "--",
+    place.reach.host,
+  ];
+}
+
+/** Returns the ssh arguments that ask about an unknown host key, and then offer no credentials. */
+export function hostKeyArguments(place: SshDestination): readonly string[] {
+  return [
+    ...connectionArguments(place),
+    ...quiet,
+    "-N",
+    ...options([
+      "ControlPath=none",
+      "BatchMode=no",
+      "StrictHostKeyChecking=ask",
+      "PreferredAuthentications=none",
+      "ClearAllForwardings=yes",
+      "PermitLocalCommand=no",
     ]),
     "--",
     place.reach.host,
@@ -107,15 +130,16 @@ export function forwardArguments(
   ];
 }
 
-/** Returns the ssh arguments with which an operator can connect to the host manually. */
-export function manualSshArguments(
-  place: Pick<SshConnectionConfig, "reach" | "sshConfig">,
-): readonly string[] {
-  return [...connectionArguments(place), place.reach.host];
+/** Returns how an operator can connect to the host manually. */
+export function describeManualSsh(
+  place: SshDestination,
+): ManualSshArgs & { readonly ssh: readonly string[] } {
+  const user = place.reach.asInvokingUser === true ? findInvokingUser() : null;
+  return { ssh: [...connectionArguments(place), place.reach.host], ...(user && { localUser: user.name }) };
 }
 
 /** Returns the arguments for `ssh -G`, which prints the effective configuration for the host. */
-export function configurationArguments(place: SshConnectionConfig): readonly string[] {
+export function configurationArguments(place: SshDestination): readonly string[] {
   return [...connectionArguments(place), "-G", "--", place.reach.host];
 }
 

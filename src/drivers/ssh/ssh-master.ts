@@ -1,24 +1,18 @@
 // Starts and stops the SSH master connection that all shells and forwards to a host share. Uses the user's SSH configuration,
 // agent and known hosts, and creates its socket in the runtime directory.
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
-import { foreignText, makeReason } from "../../core/model/reason.ts";
+import { makeReason } from "../../core/model/reason.ts";
 import { singleQuote } from "../../core/model/single-quote.ts";
 import { sendSignal } from "../system/processes.ts";
+import { writeAskpass } from "./askpass-script.ts";
 import { awaitWithTimeout } from "./await-with-timeout.ts";
-import { firstPrintableLine } from "./pooled-host.ts";
 import { runSshCommand, sshMissingError, startSsh, type SshProgram } from "./run-ssh.ts";
-import {
-  configurationArguments,
-  controlArguments,
-  masterArguments,
-  type SshConnectionConfig,
-} from "./ssh-arguments.ts";
+import { controlArguments, masterArguments, type SshConnectionConfig } from "./ssh-arguments.ts";
 import { requestExit } from "./ssh-control.ts";
 import { toLoginError } from "./ssh-errors.ts";
 import { readSshLog, type SshLog } from "./ssh-log.ts";
+import { readSshSettings } from "./ssh-settings.ts";
 
 export interface SshMaster {
   readonly log: SshLog;
@@ -61,6 +55,8 @@ export async function startMaster(options: MasterOptions): Promise<SshMaster> {
   if (code !== 0) {
     // A proxy can keep the stream open briefly after ssh exits.
     await awaitWithTimeout(log.ended, stopMs, undefined);
+    // setpriv reports a missing program like a shell.
+    if (code === 127) throw sshMissingError(ssh, undefined);
     throw toLoginError(ssh.host, log);
   }
   (child.stderr as { unref?: () => void }).unref?.();
@@ -73,16 +69,7 @@ async function askpassOf({
   directory: folder,
   markerToken: word,
 }: MasterOptions): Promise<Askpass> {
-  const { code, stdout, stderr } = await runSshCommand(ssh, configurationArguments(place));
-  if (code !== 0) {
-    const detail = firstPrintableLine(stderr) || "ssh -G";
-    throw new AppError("host-unreachable", {
-      host: ssh.host,
-      reason: "configuration",
-      detail: foreignText(detail),
-    });
-  }
-  const value = (name: string): string => new RegExp(`^${name} (.*)$`, "m").exec(stdout)?.[1] ?? "";
+  const value = await readSshSettings(ssh, place);
   return makeAskpass({
     directory: folder,
     markerToken: word,
@@ -213,18 +200,10 @@ function promptsOf({ user, hostname, alias, isDirect }: AskpassOptions): string 
 export function makeAskpass(options: AskpassOptions): Askpass {
   const { directory: folder, markerToken: word } = options;
   const mark = `${word}-password`;
-  const path = join(folder, "askpass");
-  const code = [
-    "#!/bin/sh",
+  const env = writeAskpass(folder, [
     `case $1 in ${promptsOf(options)}) ;; *) exit 1;; esac`,
     `echo '${mark}' >&2`,
     String.raw`IFS= read -r answer && printf '%s\n' "$answer"`,
-    "",
-  ];
-  writeFileSync(path, code.join("\n"), { mode: 0o700, flag: "wx" });
-  // OpenSSH before 8.4 has no SSH_ASKPASS_REQUIRE. It uses the helper if there is no terminal and DISPLAY is set.
-  return {
-    env: { SSH_ASKPASS: path, SSH_ASKPASS_REQUIRE: "force", DISPLAY: process.env["DISPLAY"] ?? ":" },
-    mark,
-  };
+  ]);
+  return { env, mark };
 }

@@ -2,6 +2,7 @@
 import type { FileRepair, NodeFile } from "../../core/model/checks/next-step.ts";
 import { belowRoot } from "../below-root.ts";
 import { shellQuote } from "../shell.ts";
+import { asSshUser } from "../sudo.ts";
 import { moveAsideCommand, replaceDirectoryCommand } from "./files.ts";
 
 /**
@@ -40,7 +41,6 @@ function commandOn(file: NodeFile, root: string, build: (path: string) => string
   const { access } = file;
   if (access === undefined || !("ssh" in access)) return build(localPath(file, root));
   const command = build(file.path);
-  return ["ssh", ...access.ssh, access.sudo ? `sudo sh -c ${shellQuote(command)}` : command]
-    .map(shellQuote)
-    .join(" ");
+  const words = ["ssh", ...access.ssh, access.sudo ? `sudo sh -c ${shellQuote(command)}` : command];
+  return asSshUser(words.map(shellQuote).join(" "), access.localUser);
 }

@@ -1,7 +1,9 @@
 // Builds the commands that restore a lost CA certificate and its key.
 import { shellQuote } from "../shell.ts";
+import { isUnderSudo } from "../sudo.ts";
 import { quotedRootPrefix } from "../tool-command.ts";
 import type { Tool } from "../tool-command.ts";
+import { copyWithSudo } from "./copy-from-node.ts";
 
 /** Returns the path of a certificate's key: `ca.key` for kubeadm, `ca-key.pem` for cfssl. */
 function keyPathFor(certificate: string): string {
@@ -20,7 +22,9 @@ export function restoreCaCommands(
 ): { readonly fromOtherNode: string; readonly fromBackup: string } {
   const localPath = (file: string): string => `${quotedRootPrefix(tool)}${shellQuote(file)}`;
   return {
-    fromOtherNode: `scp -p OTHER:${shellQuote(path)} OTHER:${shellQuote(keyPathFor(path))} ${localPath(path.replace(/[^/]*$/, ""))}`,
+    fromOtherNode: isUnderSudo()
+      ? copyWithSudo([path, keyPathFor(path)], tool.root)
+      : `scp -p OTHER:${shellQuote(path)} OTHER:${shellQuote(keyPathFor(path))} ${localPath(path.replace(/[^/]*$/, ""))}`,
     fromBackup: `cp -p ${localPath(found)} ${localPath(path)} && cp -p ${localPath(keyPathFor(found))} ${localPath(keyPathFor(path))}`,
   };
 }

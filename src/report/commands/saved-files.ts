@@ -1,6 +1,7 @@
 // Builds the commands that use a generated renewal script or a support bundle.
 import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
+import { asRoot } from "../sudo.ts";
 
 export interface ScriptCommands {
   readonly check: string;
@@ -14,7 +15,7 @@ export interface ScriptCommands {
  */
 export function scriptCommands(path: string, isOfCopy: boolean): ScriptCommands {
   const root = isOfCopy ? ` ${flags.root} /` : "";
-  return { check: `sh ${shellQuote(path)} check${root}`, apply: `apply${root}` };
+  return { check: asRoot(`sh ${shellQuote(path)} check${root}`), apply: `apply${root}` };
 }
 
 export function extractBundle(path: string): string {

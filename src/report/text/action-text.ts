@@ -5,6 +5,7 @@ import { prepareForDisplay } from "../display-data.ts";
 import { safeText } from "../escape.ts";
 import type { Language } from "../language.ts";
 import { type Messages, messagesFor } from "../messages.ts";
+import { asRoot } from "../sudo.ts";
 import { wrapText } from "./wrap.ts";
 
 /** A suggested action with its translated text. JSON output uses this format. */
@@ -20,7 +21,7 @@ export function localizeAction({ code, params, command, runOn }: Action, lang: L
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const label = typeof wording === "string" ? wording : wording(prepareForDisplay(params, lang) as never);
   const text = [placeText(runOn, messages), label].filter((part) => part !== "").join(messages.check.colon);
-  return { code, params, ...(command === undefined ? {} : { command }), runOn, text };
+  return { code, params, ...(command === undefined ? {} : { command: asRoot(command) }), runOn, text };
 }
 
 export function localizeActions(actions: readonly Action[], lang: Language): readonly LocalizedAction[] {
@@ -73,7 +74,7 @@ export function hintLines(actions: readonly Action[], lang: Language): readonly 
 
 /** Returns the commands of `actions` as they are printed, so that {@link wrapText} can avoid breaking them across lines. */
 export function printedCommands(actions: readonly Action[]): readonly string[] {
-  return actions.flatMap(({ command }) => (command === undefined ? [] : safeText(command)));
+  return actions.flatMap(({ command }) => (command === undefined ? [] : safeText(asRoot(command))));
 }
 
 /** Returns where to run a command, or an empty string for this machine. */

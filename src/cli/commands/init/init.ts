@@ -1,5 +1,4 @@
 // `perennial init`: writes the cluster file of the cluster that a node belongs to.
-import { writeFileSync } from "node:fs";
 import { basename, dirname, isAbsolute, relative, resolve } from "node:path";
 import { type NamedNode, draftCluster, type InitOutcome } from "../../../app/queries/init.ts";
 import { parseCluster } from "../../../app/target/cluster-files.ts";
@@ -10,21 +9,30 @@ import { foreignText, makeReason } from "../../../core/model/reason.ts";
 import { isProfilePath } from "../../../core/profile/is-profile-path.ts";
 import { renewalArguments } from "../../../report/catalog/next-step/advice.ts";
 import { cliMessages } from "../../../report/cli-messages.ts";
-import { initArguments, type SuggestedFile } from "../../../report/commands/cluster-file.ts";
+import { initArguments } from "../../../report/commands/cluster-file.ts";
 import { safeText } from "../../../report/escape.ts";
 import { shellQuote } from "../../../report/shell.ts";
+import { asRoot } from "../../../report/sudo.ts";
 import { renderClusterDraft } from "../../../report/text/checks/cluster-draft.ts";
 import { toolCommand } from "../../../report/tool-command.ts";
 import { exitCodes } from "../../exit-codes.ts";
 import { parseDuration } from "../../options/durations.ts";
-import type { NodeOptions } from "../../options/options.ts";
 import { defaultWithin, nodeArguments } from "../../options/options.ts";
 import { chooseClusterFile } from "../../options/suggested-file.ts";
 import { withTarget } from "../../options/targets.ts";
 import type { Io } from "../../terminal/io.ts";
 import { whileReading } from "../../terminal/status-line.ts";
+import { checkNewFile, writeNewFile } from "../../terminal/write-out.ts";
+import {
+  parseSshOptions,
+  type SshOptions,
+  sshArguments,
+  suggestSshOptions,
+  type TriedLogin,
+  tryLogin,
+} from "./init-login.ts";
 
-export interface InitOptions extends NodeOptions {
+export interface InitOptions extends SshOptions {
   readonly out: string;
   readonly node: readonly string[];
   readonly worker: readonly string[];
@@ -36,6 +44,7 @@ export interface InitOptions extends NodeOptions {
  */
 export async function runInit(options: InitOptions, io: Io): Promise<number> {
   const named = namedNodes(options);
+  const ssh = parseSshOptions(options);
   const request = { named, at: io.now(), withinMs: parseDuration(defaultWithin) * 1000, signal: io.signal };
   const {
     draft: found,
@@ -55,11 +64,13 @@ export async function runInit(options: InitOptions, io: Io): Promise<number> {
     name: nameByFile(options.out) ?? found.name,
     profile: profileSeenFrom(options.out, found.profile),
   };
-  const text = renderClusterDraft(draft, io.lang);
   // Validate the draft, because a name taken from a manifest may not be a valid node name.
-  parseCluster(text, resolve(options.out));
-  writeNew(options, text, instead);
-  io.out(closing({ draft, next }, options, io));
+  parseCluster(renderClusterDraft(draft, ssh, io.lang), resolve(options.out));
+  const path = options.out;
+  checkNewFile(path, new AppError("file-exists", { path, instead, nodeArgs: ownArguments(options) }));
+  const login = await tryLogin(draft, ssh, options, io);
+  writeNewFile(path, renderClusterDraft(draft, login.ssh, io.lang), 0o644);
+  io.out(closing({ draft, next }, login, options, io));
   return exitCodes.ok;
 }
 
@@ -77,20 +88,30 @@ function profileSeenFrom(clusterFile: string, profile: string | null): string | 
   return path.startsWith("../") ? path : `./${path}`;
 }
 
-function closing({ draft, next }: InitOutcome, options: InitOptions, io: Io): string {
+function closing({ draft, next }: InitOutcome, login: TriedLogin, options: InitOptions, io: Io): string {
   const { nodes, hasNodeList, noMemberList } = draft;
   const isComplete = hasNodeList && noMemberList === null;
   const { init } = cliMessages(io.lang);
-  const ofCluster = toolCommand(["-f", options.out]);
-  const ofNode = toolCommand(nodeArguments(options));
+  const written = init.written(options.out, nodes.map(nodeText).join(", "));
+  const suggested = suggestSshOptions(login);
+  const retry = { ...options, ...suggested };
+  if (suggested !== null && suggested.askPass !== true)
+    return `${written}\n${init.retry(repeatInit(options, ownArguments(retry)))}\n`;
+  const ofCluster = toolCommand([
+    "-f",
+    options.out,
+    ...(retry.askPass === true ? ["-k"] : []),
+    ...(retry.askBecomePass === true ? ["-K"] : []),
+  ]);
+  const placeholders = { ...options, node: ["NAME=ADDRESS"], worker: ["NAME=ADDRESS"] };
+  const reached = login.nodeCount - login.errors.length;
   return [
-    init.written(options.out, nodes.map(nodeText).join(", ")),
+    written,
+    ...(login.nodeCount === 0
+      ? []
+      : [reached === 0 ? init.noLogin : init.loggedIn(reached, login.nodeCount)]),
     ...(nodes.length === 1 && !isComplete
-      ? [
-          init.alone(
-            `rm ${shellQuote(options.out)} && ${ofNode(`${initArguments(options.out)} --node NAME=ADDRESS --worker NAME=ADDRESS`)}`,
-          ),
-        ]
+      ? [init.alone(repeatInit(options, ownArguments(placeholders)))]
       : []),
     init.next(
       ofCluster(
@@ -133,16 +154,17 @@ function namedNode(flag: "--node" | "--worker", text: string): NamedNode {
   return { name, address, isWorker: flag === "--worker" };
 }
 
-function writeNew({ out: path, node, worker }: InitOptions, text: string, instead: SuggestedFile): void {
-  try {
-    writeFileSync(path, text, { flag: "wx", mode: 0o644 });
-  } catch (cause) {
-    const code = cause instanceof Error && "code" in cause ? String(cause.code) : "unknown";
-    const nodeArgs = [
-      ...node.flatMap((one) => ["--node", one]),
-      ...worker.flatMap((one) => ["--worker", one]),
-    ];
-    if (code === "EEXIST") throw new AppError("file-exists", { path, instead, nodeArgs }, { cause });
-    throw new AppError("out-failed", { path: resolve(path), cause: code }, { cause });
-  }
+/** Returns the arguments that describe the nodes and their login. */
+function ownArguments(options: InitOptions): readonly string[] {
+  return [
+    ...options.node.flatMap((one) => ["--node", one]),
+    ...options.worker.flatMap((one) => ["--worker", one]),
+    ...sshArguments(options),
+  ];
+}
+
+/** Returns the command that replaces the file that was just written. */
+function repeatInit(options: InitOptions, args: readonly string[]): string {
+  const init = [initArguments(options.out), ...args.map(shellQuote)].join(" ");
+  return asRoot(`rm ${shellQuote(options.out)} && ${toolCommand(nodeArguments(options))(init)}`);
 }

@@ -1,11 +1,11 @@
 // `perennial job`: prints the Job's manifests, writes them as a kustomize base, or applies them and follows the Job.
-import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { JobManifests } from "../../../app/operations/job/job-manifests.ts";
 import { planJob } from "../../../app/operations/job/job.ts";
 import { type HostedConnection, connectHostedTarget } from "../../../app/target/api-place.ts";
 import { followJob } from "../../../app/target/follow-job.ts";
 import { applyObjects, metadataName } from "../../../app/target/job-objects.ts";
+import { createOperatorDirectory } from "../../../app/target/operator.ts";
 import { apiProfileIds, findProfile, isReadOnly } from "../../../app/target/profile-registry.ts";
 import { closeTarget } from "../../../app/target/target.ts";
 import { AppError } from "../../../core/model/errors.ts";
@@ -137,7 +137,7 @@ function writeBase(directory: string, { options, io, manifests }: JobContext): v
   const { rights, state, cronJob, job } = manifests;
   const files = { rights, state, cronjob: [cronJob], job: [job] };
   try {
-    mkdirSync(directory, { recursive: true });
+    createOperatorDirectory(directory);
   } catch (cause) {
     const code = cause instanceof Error && "code" in cause ? String(cause.code) : "unknown";
     throw new AppError("out-failed", { path: directory, cause: code }, { cause });

@@ -9,6 +9,7 @@ import { type CliMessages, cliMessages } from "../../../report/cli-messages.ts";
 import { setServerCommand } from "../../../report/commands/change-address.ts";
 import { safeText } from "../../../report/escape.ts";
 import { shellQuote } from "../../../report/shell.ts";
+import { asRoot } from "../../../report/sudo.ts";
 import { toolCommand } from "../../../report/tool-command.ts";
 import { exitCodes } from "../../exit-codes.ts";
 import { confirm } from "../../operation/confirm.ts";
@@ -77,7 +78,7 @@ function describeContext(
 ): readonly string[] {
   const other = findOtherServer(context, nodesServer);
   const details = [
-    ...(other ? [words.otherServer(setServerCommand(other))] : []),
+    ...(other ? [words.otherServer(asRoot(setServerCommand(other)))] : []),
     bundle === null ? words.caKept : words.caUpdated,
     ...(change.action === "keep" ? [words.kept[change.reason]] : []),
     ...(credentials

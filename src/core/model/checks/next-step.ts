@@ -131,7 +131,7 @@ export interface NodeFile {
 export type NodeAccess =
   | { readonly root: string }
   /** `ssh` are the arguments of ssh, ending with the host. */
-  | { readonly ssh: readonly string[]; readonly sudo: boolean };
+  | { readonly ssh: readonly string[]; readonly localUser?: string; readonly sudo: boolean };
 
 /**
  * A suggested repair for a missing or damaged CA or service account key file. `exists` is true if an unusable file is present, in

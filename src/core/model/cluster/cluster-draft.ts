@@ -1,7 +1,7 @@
 // The draft of a cluster file: the values discovered on one node, each with its source.
 import type { NodeName } from "../address.ts";
 import type { Reason } from "../reason.ts";
-import type { NodeRole } from "./cluster.ts";
+import type { NodeConnection, NodeRole } from "./cluster.ts";
 
 export type ClusterSource =
   /** A file of the node; `field` is a flag or a key in it. */
@@ -31,6 +31,14 @@ export interface DraftNode {
   /** How the node is accessed; null means SSH. */
   readonly reach: { readonly kind: "local" } | { readonly kind: "root"; readonly root: string } | null;
 }
+
+/** The SSH settings for all nodes. */
+export type DraftSsh = Required<
+  Pick<
+    Extract<NodeConnection, { kind: "ssh" }>,
+    "user" | "port" | "identityFile" | "jump" | "sudo" | "asInvokingUser"
+  >
+>;
 
 export interface ClusterDraft {
   readonly name: SourcedValue;

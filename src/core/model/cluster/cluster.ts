@@ -27,6 +27,8 @@ export type NodeConnection =
       readonly sudo: boolean;
       /** The file with the sudo password, for unattended runs. */
       readonly sudoPasswordFile?: string;
+      /** True if, under sudo, ssh runs as the invoking user instead of root. */
+      readonly asInvokingUser?: boolean;
     };
 
 export interface ClusterNode {

@@ -1,6 +1,7 @@
 // Refusals: the reasons why Perennial declines to plan or run an operation (exit code 4). encode-refusal.ts defines their stored
 // format.
 import type { CodedError } from "../errors.ts";
+import { identifyProblem, mergeErrors } from "../shared-problem.ts";
 import type { RefusalCode, RefusalWithError } from "./refusal-fields.ts";
 
 /** One reason why Perennial refuses to plan or run an operation. */
@@ -38,11 +39,31 @@ export function refusedNames(refusal: RefusalSubjects): readonly string[] {
 export function mergedRefusals(refusals: readonly Refusal[]): readonly Refusal[] {
   const groups = new Map<string, Refusal>();
   for (const refusal of refusals) {
-    const key = JSON.stringify(withNames(refusal, []));
+    const key = identifyRefusal(refusal);
     const first = groups.get(key);
-    groups.set(key, first ? withNames(first, [...refusedNames(first), ...refusedNames(refusal)]) : refusal);
+    groups.set(key, first ? mergeRefusals(first, refusal) : refusal);
   }
   return [...groups.values()];
+}
+
+/** Returns a text that is equal for refusals that differ only in what they refuse. */
+function identifyRefusal(refusal: Refusal): string {
+  if (refusal.code === "node-unreachable" && refusal.error !== undefined) {
+    const problem = identifyProblem(refusal.error);
+    if (problem !== null) return problem;
+  }
+  return JSON.stringify(withNames(refusal, []));
+}
+
+function mergeRefusals(first: Refusal, next: Refusal): Refusal {
+  const merged = withNames(first, [...refusedNames(first), ...refusedNames(next)]);
+  if (merged.code !== "node-unreachable" || next.code !== "node-unreachable" || !merged.error || !next.error)
+    return merged;
+  return {
+    ...merged,
+    error: mergeErrors(merged.error, next.error),
+    canBeSkipped: merged.canBeSkipped && next.canBeSkipped,
+  };
 }
 
 function withNames(refusal: Refusal, names: readonly string[]): Refusal {

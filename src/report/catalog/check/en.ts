@@ -19,6 +19,8 @@ export const check = {
   severities,
   colon: ": ",
   comma: ", ",
+  sharedProblem: (cause: string) =>
+    `${cause}; the certificates of these nodes were not checked and cannot be renewed`,
   onNodes: (names: string, nodes: string) => `${names} (on each of ${nodes})`,
   /** The same headings as kubeadm's, where it has them. */
   headings: {

@@ -49,6 +49,12 @@ export const cliEn = {
       ssh: "SSH password: ",
       sudo: (hasLogin: boolean): string =>
         hasLogin ? "sudo password (leave empty to use the SSH password): " : "sudo password: ",
+      sudoOnNodes: "sudo password for the remote nodes: ",
+    },
+    hostKeys: {
+      heading: "These SSH host keys are unknown:",
+      compare: "Compare them with the output of ssh-keygen -lf /etc/ssh/ssh_host_TYPE_key.pub on each host.",
+      question: "Trust these keys and add them to known_hosts? Only 'yes' will be accepted: ",
     },
     apply: "Run this plan? Only 'yes' will be accepted to continue: ",
     clock: (at: number) =>
@@ -233,6 +239,12 @@ export const cliEn = {
     noNodeList:
       "The node list could not be read from the API server. Add any workers to the cluster file with roles: [worker].",
     written: (path: string, nodes: string) => `Wrote ${path} (nodes: ${nodes}).`,
+    asInvokingUser: "under sudo, run ssh as the user who typed sudo",
+    loggedIn: (count: number, total: number) =>
+      `SSH login and root access work on ${count} of ${total} remote ${total === 1 ? "node" : "nodes"}.`,
+    noLogin:
+      "The login failed on every remote node. For another login, pass --ssh-user, --ssh-key, --ssh-port or --ssh-jump to init.",
+    retry: (command: string) => `Next, fill in the SSH login of the nodes: ${command}`,
     alone: (command: string) =>
       `No other node was found in this node's files. If the cluster has other nodes, specify them: ${command}`,
     next: (command: string, isComplete: boolean) =>

@@ -40,6 +40,12 @@ export const cliZh: typeof cliEn = {
     passwords: {
       ssh: "SSH 密码：",
       sudo: (hasLogin) => (hasLogin ? "sudo 密码（留空则与 SSH 密码相同）：" : "sudo 密码："),
+      sudoOnNodes: "远程节点的 sudo 密码：",
+    },
+    hostKeys: {
+      heading: "以下 SSH 主机密钥未知：",
+      compare: "请与各主机上 ssh-keygen -lf /etc/ssh/ssh_host_TYPE_key.pub 的输出核对。",
+      question: "是否信任这些密钥并写入 known_hosts？只有输入 yes 才会继续：",
     },
     clock: (at) => `本机时钟是 ${formatDateIso(at)}，是否准确？只有输入 yes 才会继续：`,
     derivedSans: "没有找到旧证书。请把以下内容与其他节点和负载均衡地址核对：",
@@ -184,6 +190,11 @@ export const cliZh: typeof cliEn = {
         : `未取得 etcd 的成员列表（${why === "files-only" ? "仅读取文件" : why.reason}）：本文件可能缺少晚于本节点加入的成员。`,
     noNodeList: "未能从 API 服务器读取节点列表：如有工作节点，请以 roles: [worker] 添加到集群文件。",
     written: (path, nodes) => `已生成：${path}（节点：${nodes}）。`,
+    asInvokingUser: "通过 sudo 执行时，以 sudo 调用者的身份运行 ssh",
+    loggedIn: (count, total) => `${total} 个远程节点中，${count} 个可以通过 SSH 登录并获得 root 权限。`,
+    noLogin:
+      "所有远程节点均登录失败。如需其他登录方式，请为 init 指定 --ssh-user、--ssh-key、--ssh-port 或 --ssh-jump。",
+    retry: (command) => `下一步，填写节点的 SSH 登录信息：${command}`,
     alone: (command) => `本节点的文件中未发现其他节点。如有，请逐个指定：${command}`,
     next: (command, isComplete) => `${isComplete ? "" : "若以上就是全部控制平面节点，"}下一步：${command}`,
   },

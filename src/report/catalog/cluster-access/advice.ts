@@ -1,6 +1,8 @@
 // Advice for errors about kubeconfigs that cannot be used to reach a cluster.
 import type { ErrorParams } from "../../../core/model/errors.ts";
 import { isEmptyReason } from "../../../core/model/reason.ts";
+import { isUnderSudo } from "../../sudo.ts";
+import { plainTool } from "../../tool-command.ts";
 import { type Action, note, run } from "../action.ts";
 import { adviseOtherCluster } from "../remedies/advice.ts";
 import type { TopicAdvice } from "../subject.ts";
@@ -53,7 +55,13 @@ export const clusterAccessAdvice = {
     ],
     "no-admin-kubeconfig": (_, tool) => [run("renew-nodes-first", tool("check"))],
     "kubeconfig-missing": () => [
-      run("export-admin-kubeconfig", "export KUBECONFIG=/etc/kubernetes/admin.conf"),
+      // sudo removes the variable.
+      run(
+        "export-admin-kubeconfig",
+        isUnderSudo()
+          ? plainTool("check --kubeconfig /etc/kubernetes/admin.conf")
+          : "export KUBECONFIG=/etc/kubernetes/admin.conf",
+      ),
     ],
   },
 } satisfies TopicAdvice;

@@ -29,6 +29,7 @@ import { replaceHostCommand } from "../../commands/server-address.ts";
 import { convertFileCommand } from "../../commands/unpack.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
+import { asRoot, isUnderSudo } from "../../sudo.ts";
 import { plainTool, remoteTool, type Tool } from "../../tool-command.ts";
 import { renewalCommands, repairStepCommand } from "../next-step/advice.ts";
 
@@ -56,7 +57,8 @@ export function stepCommand(step: DiagnosisStep, context: StepContext): string |
   // The table's type ensures that the function matches the step, but the compiler cannot infer that for a union.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const build = commands[code] as (step: DiagnosisStep, context: StepContext) => string | null;
-  return build(step, context);
+  const command = build(step, context);
+  return command === null ? null : asRoot(command);
 }
 
 const commands: Commands = {
@@ -72,7 +74,7 @@ const commands: Commands = {
   request: (_, { tool }) => tool(`csr generate ${flags.out} requests`),
   init: (_, { tool }) => firstClusterCommand(tool, "check"),
   run: (_, { tool }) => tool(""),
-  "as-root": (_, { tool }) => `sudo ${tool("diagnose")}`,
+  "as-root": (_, { tool }) => `${isUnderSudo() ? "" : "sudo "}${tool("diagnose")}`,
   authority: ({ renewal }, { tool }) => renewalCommand(renewal, tool),
   find: ({ path }, { root }) => `find ${shellQuote(root)} -xdev -name ${shellQuote(baseName(path))}`,
   check: (_, { tool }) => tool("check"),

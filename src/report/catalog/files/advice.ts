@@ -2,10 +2,12 @@
 import type { KubeletRestartRepair } from "../../../core/checks/certificates/kubelet-serving.ts";
 import { isForbidden } from "../../../core/checks/unreadable.ts";
 import { decodeAddress } from "../../../core/model/address.ts";
+import { copyWithSudo } from "../../commands/copy-from-node.ts";
 import { moveAsideCommand, replaceDirectoryCommand } from "../../commands/files.ts";
 import { kubeadmPhase } from "../../commands/kubeadm.ts";
 import { journalTailCommand } from "../../commands/processes.ts";
 import { shellQuote } from "../../shell.ts";
+import { isUnderSudo } from "../../sudo.ts";
 import type { Tool } from "../../tool-command.ts";
 import { type Action, note, renew, run, shell, when } from "../action.ts";
 import {
@@ -90,7 +92,12 @@ function replaceTruncated(subject: Subject<"file-truncated">): readonly Action[]
       const copies = repair.files.map(
         (file) => `scp OTHER:${shellQuote(file)} ${shellQuote(findRoot(subject) + file)}`,
       );
-      return [shell("copy-from-control-plane", copies.join(" && "))];
+      return [
+        shell(
+          "copy-from-control-plane",
+          isUnderSudo() ? copyWithSudo(repair.files, findRoot(subject)) : copies.join(" && "),
+        ),
+      ];
     }
     case "restart-kubelet":
       return regenerateKubeletServing(repair, subject);
@@ -130,7 +137,12 @@ export const filesAdvice = {
     "key-missing": (subject) => [findBackup(subject.tool), replaceKey(subject)],
     "kubeconfig-missing": (subject) => renewalOrObstacles([subject], restore(subject), subject.tool),
     "authority-missing": ({ path, pathOnNode, name, tool }) => [
-      shell("copy-ca", `scp OTHER:${shellQuote(pathOnNode)} ${shellQuote(path)}`),
+      shell(
+        "copy-ca",
+        isUnderSudo()
+          ? copyWithSudo([pathOnNode], path.slice(0, -pathOnNode.length))
+          : `scp OTHER:${shellQuote(pathOnNode)} ${shellQuote(path)}`,
+      ),
       name === "front-proxy-ca" ? recreateCa(name, tool) : doNotCreateCa(),
     ],
     "object-unreadable": ({ params, target, tool }) => {

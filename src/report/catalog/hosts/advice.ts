@@ -2,6 +2,7 @@
 import type { ManualSshArgs } from "../../../core/model/errors.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
+import { asSshUser, isUnderSudo } from "../../sudo.ts";
 import { plainTool } from "../../tool-command.ts";
 import { type Action, note, run, when } from "../action.ts";
 import { listRuns } from "../common/advice.ts";
@@ -10,8 +11,8 @@ import type { TopicAdvice } from "../subject.ts";
 type Connection = ManualSshArgs & { readonly host: string };
 
 /** Returns the ssh command for the connection that the cluster file describes. */
-function sshCommand({ host, ssh = [host] }: Connection, options = "-v", command = "true"): string {
-  return `ssh ${options} ${ssh.map(shellQuote).join(" ")} ${command}`;
+function sshCommand({ host, ssh = [host], localUser }: Connection, options = "-v", command = "true"): string {
+  return asSshUser(`ssh ${options} ${ssh.map(shellQuote).join(" ")} ${command}`, localUser);
 }
 
 function showFingerprints(host: string): Action {
@@ -21,12 +22,17 @@ function showFingerprints(host: string): Action {
 }
 
 /** Suggests ssh for accepting a host key. Unlike ssh-keyscan, it uses the configured jump hosts and known_hosts file. */
-function acceptKey(connection: Connection): Action {
-  return run("accept-host-key", sshCommand(connection, "-o StrictHostKeyChecking=ask -o BatchMode=no"));
+function acceptKey(...connections: readonly Connection[]): Action {
+  const commands = connections.map((one) => sshCommand(one, "-o StrictHostKeyChecking=ask -o BatchMode=no"));
+  return run("accept-host-key", commands.join(" && "));
 }
 
 function connectByHand(connection: Connection): Action {
   return run("connect-by-hand", sshCommand(connection));
+}
+
+function adviseInvokingUser({ localUser }: Connection): readonly Action[] {
+  return when(isUnderSudo() && localUser === undefined, note("connect-as-invoking-user"));
 }
 
 export const hostsAdvice = {
@@ -35,19 +41,27 @@ export const hostsAdvice = {
       run("install-ssh", "apt-get install openssh-client"),
       run("install-ssh-rpm", "yum install openssh-clients"),
     ],
-    "host-key-unknown": (params) => [showFingerprints(params.host), acceptKey(params)],
+    "host-key-unknown": (params) => [
+      showFingerprints(params.host),
+      acceptKey(...(params.keys ?? [params])),
+      ...adviseInvokingUser(params),
+    ],
     "host-key-changed": (params) => [
       note("reinstalled-or-attacked"),
       showFingerprints(params.host),
       run(
         "forget-host-key",
-        `ssh-keygen${params.file === null ? "" : ` -f ${shellQuote(params.file)}`} -R ${shellQuote(params.address)}`,
+        asSshUser(
+          `ssh-keygen${params.file === null ? "" : ` -f ${shellQuote(params.file)}`} -R ${shellQuote(params.address)}`,
+          params.localUser,
+        ),
       ),
       acceptKey(params),
     ],
     "login-refused": ({ methods, ...params }) => [
       connectByHand(params),
       ...when(methods.length > 0, note("accepted-methods", { methods })),
+      ...adviseInvokingUser(params),
       run("list-agent-keys", "ssh-add -l"),
       ...when(
         methods.includes("password") || methods.includes("keyboard-interactive"),

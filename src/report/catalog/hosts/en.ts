@@ -18,7 +18,9 @@ export const hostsWords = {
     "host-key-unknown": {
       meaning: "The host's SSH key is not known.",
       message: (p) =>
-        `the host key of ${p.host} (${p.address}) is unknown: ${p.keyType} ${p.fingerprint}; no credentials or commands were sent`,
+        p.keys
+          ? `the host keys of ${p.keys.length} nodes are unknown: ${p.keys.map((key) => `${key.host} (${key.address}) ${key.keyType} ${key.fingerprint}`).join(", ")}; no credentials or commands were sent`
+          : `the host key of ${p.host} (${p.address}) is unknown: ${p.keyType} ${p.fingerprint}; no credentials or commands were sent`,
     },
     "host-key-changed": {
       meaning: "The host's SSH key differs from the known key.",
@@ -85,6 +87,8 @@ export const hostsWords = {
       `on the console of ${p.host}, check that the host key has the fingerprint shown above`,
     "accept-host-key":
       "only if the host key's fingerprint is correct, connect with ssh and answer yes to trust the key",
+    "connect-as-invoking-user":
+      "ssh ran as root; to use your own keys and known hosts, set ssh.asInvokingUser to true in the cluster file",
     "connect-by-hand": "test the SSH connection manually",
   },
 } satisfies TopicWords;

@@ -17,7 +17,9 @@ export const hostsWords: Translation<typeof englishWords> = {
     "host-key-unknown": {
       meaning: "主机的 SSH 密钥未知。",
       message: (p) =>
-        `${p.host}（${p.address}）的主机密钥未知：${p.keyType} ${p.fingerprint}；未发送任何凭据或命令`,
+        p.keys
+          ? `${p.keys.length} 个节点的主机密钥未知：${p.keys.map((key) => `${key.host}（${key.address}）${key.keyType} ${key.fingerprint}`).join("、")}；未发送任何凭据或命令`
+          : `${p.host}（${p.address}）的主机密钥未知：${p.keyType} ${p.fingerprint}；未发送任何凭据或命令`,
     },
     "host-key-changed": {
       meaning: "主机的 SSH 密钥与已知的不同。",
@@ -75,6 +77,8 @@ export const hostsWords: Translation<typeof englishWords> = {
   actions: {
     "show-fingerprints": (p) => `请在 ${p.host} 的控制台上核对主机密钥的指纹是否与上面显示的一致`,
     "accept-host-key": "仅当主机密钥的指纹正确时，用 ssh 连接并输入 yes 以信任该密钥",
+    "connect-as-invoking-user":
+      "ssh 以 root 身份运行；如需使用自己的密钥和 known_hosts，请在集群文件中将 ssh.asInvokingUser 设为 true",
     "connect-by-hand": "手动测试 SSH 连接",
   },
 };

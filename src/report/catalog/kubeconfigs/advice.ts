@@ -2,6 +2,7 @@
 import { linkCommand } from "../../commands/kubelet-link.ts";
 import { replaceHostCommand } from "../../commands/server-address.ts";
 import { shellQuote } from "../../shell.ts";
+import { isUnderSudo } from "../../sudo.ts";
 import { type Action, note, renew, shell, when } from "../action.ts";
 import { inspectFile } from "../common/advice.ts";
 import { renewDue, renewIfCaIsRight } from "../remedies/advice.ts";
@@ -35,7 +36,12 @@ export const kubeconfigsAdvice = {
             "overwrite-kubeconfig",
             `cp -p ${shellQuote(path)} ${shellQuote(`${path}.old`)} && cat ${shellQuote(original)} > ${shellQuote(path)}`,
           )
-        : shell("export-kubeconfig", `export KUBECONFIG=${shellQuote(original)}`),
+        : shell(
+            "export-kubeconfig",
+            isUnderSudo()
+              ? `kubectl --kubeconfig ${shellQuote(original)} get nodes`
+              : `export KUBECONFIG=${shellQuote(original)}`,
+          ),
     ],
     "kubelet-client-no-link": ({ params: { path, dated } }) => [
       shell("link-kubelet-client", linkCommand(path, dated)),

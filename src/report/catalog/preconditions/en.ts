@@ -97,7 +97,9 @@ export const preconditionsWords = {
         const cause = error === undefined ? reason : saidError(error, errors);
         if (error?.code === "not-kubeadm") return `${names(r)}: ${cause}`;
         // This error names the node itself.
-        return error?.code === "host-unreachable" || error?.code === "ssh-missing"
+        return error?.code === "host-unreachable" ||
+          error?.code === "ssh-missing" ||
+          (r.nodes.length > 1 && error && "host" in error.params)
           ? cause
           : `failed to connect to ${names(r)}: ${cause}`;
       },

@@ -86,7 +86,9 @@ export const preconditionsWords: Translation<typeof englishWords> = {
         const cause = error === undefined ? reason : saidError(error, errors);
         if (error?.code === "not-kubeadm") return `${names(r)}：${cause}`;
         // This error names the node itself.
-        return error?.code === "host-unreachable" || error?.code === "ssh-missing"
+        return error?.code === "host-unreachable" ||
+          error?.code === "ssh-missing" ||
+          (r.nodes.length > 1 && error && "host" in error.params)
           ? cause
           : `无法连接 ${names(r)}：${cause}`;
       },

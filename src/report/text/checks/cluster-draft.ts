@@ -4,6 +4,7 @@ import type {
   SourcedValue,
   ClusterSource,
   DraftNode,
+  DraftSsh,
 } from "../../../core/model/cluster/cluster-draft.ts";
 import { cliMessages } from "../../cli-messages.ts";
 import { prepareForDisplay } from "../../display-data.ts";
@@ -11,7 +12,7 @@ import { safeText } from "../../escape.ts";
 import type { Language } from "../../language.ts";
 
 /** Renders the cluster file that `init` writes, with a trailing newline. */
-export function renderClusterDraft(draft: ClusterDraft, lang: Language): string {
+export function renderClusterDraft(draft: ClusterDraft, ssh: DraftSsh, lang: Language): string {
   const messages = cliMessages(lang).init;
   const describeSource = (source: ClusterSource): string => sourceText(source, lang);
   const { name, profile, params, servers, nodes, noMemberList } = draft;
@@ -24,13 +25,25 @@ export function renderClusterDraft(draft: ClusterDraft, lang: Language): string 
     ...(Object.keys(params).length === 0 ? [] : ["set:"]),
     ...Object.entries(params).map(([key, value]) => line("  ", key, value, "--set")),
     ...servers.map(({ value, source }) => `# ${messages.server(safeText(value), describeSource(source))}`),
-    ...messages.ssh.map((text) => `# ${text}`),
+    ...sshLines(ssh, lang),
     "nodes:",
     ...nodes.flatMap((node) => nodeLines(node, lang)),
     ...(noMemberList === null ? [] : [`# ${messages.noMemberList(prepareForDisplay(noMemberList, lang))}`]),
     ...(draft.hasNodeList ? [] : [`# ${messages.noNodeList}`]),
     "",
   ].join("\n");
+}
+
+/** Returns the settings that differ from the defaults, or an example if there are none. */
+function sshLines(ssh: DraftSsh, lang: Language): readonly string[] {
+  const messages = cliMessages(lang).init;
+  const lines = Object.entries(ssh)
+    .filter(([, value]) => value !== null && value !== false)
+    .map(
+      ([key, value]) =>
+        `  ${key}: ${scalar(String(value))}${key === "asInvokingUser" ? comment(messages.asInvokingUser) : ""}`,
+    );
+  return lines.length === 0 ? messages.ssh.map((text) => `# ${text}`) : ["ssh:", ...lines];
 }
 
 function nodeLines(node: DraftNode, lang: Language): readonly string[] {

@@ -15,6 +15,7 @@ import { prepareForDisplay } from "../../display-data.ts";
 import { flags } from "../../flags.ts";
 import type { Language } from "../../language.ts";
 import { shellQuote } from "../../shell.ts";
+import { isUnderSudo } from "../../sudo.ts";
 import { plainTool, rootArguments, toolCommand } from "../../tool-command.ts";
 import { type Paint, type Style, painter } from "../color.ts";
 import { wrapText } from "../wrap.ts";
@@ -151,7 +152,8 @@ function sshCommand(reach: NonNullable<DiagnoseResult["reach"]>): string {
     ...(sudo ? ["sudo"] : []),
     "sh",
   ];
-  const sshPrefix = words.map(shellQuote).join(" ");
+  const isOfRoot = isUnderSudo() && reach.asInvokingUser !== true;
+  const sshPrefix = [...(isOfRoot ? ["sudo"] : []), ...words].map(shellQuote).join(" ");
   return [plainTool("collect --script"), sshPrefix, plainTool(`diagnose ${flags.facts} -`)].join(" | ");
 }
 

@@ -3,8 +3,10 @@ import { isPermissionFinding } from "../../../core/checks/unreadable.ts";
 import type { CheckResult } from "../../../core/model/checks/check.ts";
 import type { AnyFinding, FindingCode, Severity } from "../../../core/model/checks/finding.ts";
 import { awaitsRun } from "../../../core/model/checks/next-step.ts";
+import { groupByProblem, type ProblemGroup } from "../../../core/model/shared-problem.ts";
 import type { Action } from "../../catalog/action.ts";
 import { adviseFinding, adviseGroup, isRenewable, type Scope } from "../../catalog/findings/advice.ts";
+import { saidError } from "../../catalog/message-parts.ts";
 import type { FindingView, ManyMessage } from "../../catalog/types.ts";
 import { prepareForDisplay } from "../../display-data.ts";
 import type { Language } from "../../language.ts";
@@ -56,8 +58,14 @@ export function renderFindingGroups(
   context: FindingContext,
   lang: Language,
 ): readonly FindingGroup[] {
+  const shared = groupByProblem(
+    findings.filter((finding) => finding.code === "node-unreachable"),
+    ({ params }) => params.error,
+  ).filter(({ items }) => items.length > 1);
+  const sharing = new Set<AnyFinding>(shared.flatMap(({ items }) => items));
+  const sharedGroups = shared.map((group) => renderSharedProblem(group, context, lang));
   return worstFirst.flatMap((severity) => {
-    const ofSeverity = findings.filter((finding) => finding.severity === severity);
+    const ofSeverity = findings.filter((finding) => finding.severity === severity && !sharing.has(finding));
     const own = ofSeverity.filter(({ isInCluster }) => isInCluster !== true);
     const codes = [...new Set(own.map(({ code }) => code))];
     const onNodes = codes.toSorted(unreadFirst).flatMap((code) => {
@@ -71,8 +79,25 @@ export function renderFindingGroups(
     });
     // Grouping these by code would undo their ranking by effect.
     const inCluster = ofSeverity.filter(({ isInCluster }) => isInCluster);
-    return [...onNodes, ...inCluster.flatMap((finding) => groupsOf([finding], context, lang))];
+    return [
+      ...sharedGroups.filter((group) => group.severity === severity),
+      ...onNodes,
+      ...inCluster.flatMap((finding) => groupsOf([finding], context, lang)),
+    ];
   });
+}
+
+/** Renders the nodes that cannot be reached for the same cause as one group, with the highest of their severities. */
+function renderSharedProblem(
+  { items, error }: ProblemGroup<Extract<AnyFinding, { code: "node-unreachable" }>>,
+  context: FindingContext,
+  lang: Language,
+): FindingGroup {
+  const worst = items.find(({ severity }) => severity === "critical") ?? items[0];
+  const text = renderFinding({ ...worst, params: { ...worst.params, error } }, context, lang);
+  const { check, errors } = messagesFor(lang);
+  const sentence = check.sharedProblem(saidError(prepareForDisplay(error, lang), errors));
+  return { ...text, severity: worst.severity, count: items.length, sentence, summary: sentence, names: "" };
 }
 
 /** Checks whether a finding states an effect that the sentence of a group would omit. */

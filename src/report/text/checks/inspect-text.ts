@@ -7,6 +7,7 @@ import { safeData } from "../../escape.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor, type Messages } from "../../messages.ts";
 import { reasonText } from "../../reason-text.ts";
+import { asRoot } from "../../sudo.ts";
 import { formatTimestamp } from "../../time.ts";
 import { plainTool } from "../../tool-command.ts";
 import { formatTable } from "../table.ts";
@@ -114,7 +115,7 @@ function closedRows(form: string, { labels, closed, path }: InspectMessages): Ro
   const command = convertFileCommand(path, form);
   return [
     [labels.format, closed[form] ?? form],
-    ...(command === null ? [] : [[labels.open, `${command} | ${plainTool("inspect -")}`] as const]),
+    ...(command === null ? [] : [[labels.open, asRoot(`${command} | ${plainTool("inspect -")}`)] as const]),
   ];
 }
 

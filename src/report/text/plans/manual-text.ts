@@ -1,4 +1,5 @@
 // Renders manual steps: each object with its commands, the expected result, when to stop, and how to undo the change.
+import { isUnderSudo } from "../../sudo.ts";
 import type { ManualStep } from "../../../core/model/plan/manual-step.ts";
 import { codeBlock, safeMarkdown, safeText } from "../../escape.ts";
 import { manualCommands, manualObject, manualUndo } from "../../manual-steps.ts";
@@ -16,6 +17,8 @@ export function manualLines(step: ManualStep, number: number, messages: Words): 
   return [
     `  ${number}. ${titleOf(step, messages)}`,
     `     ${manual.where(step)}`,
+    // The commands share variables and private files, so they need one root shell.
+    ...(isUnderSudo() ? ['       sudo env PATH="$PATH" sh'] : []),
     ...manualCommands(step).map((line) => `       ${safeText(line)}`),
     `     ${manual.expectedLabel}${colon}${manual.expected(step)}`,
     `     ${manual.stopLabel}${colon}${manual.stop(step)}`,

@@ -11,6 +11,7 @@ import { saveAndDeleteCommand } from "../../commands/kubectl-in-cluster.ts";
 import { safeData } from "../../escape.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
+import { asRoot } from "../../sudo.ts";
 import type { Tool } from "../../tool-command.ts";
 import { describeFaults } from "../plans/repair-plan-text.ts";
 import { formatShortObject } from "./repair-progress.ts";
@@ -41,7 +42,7 @@ export function repairResultLines(plan: Plan, { run, lang, tool }: ResultOptions
         ? []
         : result.secretLeft(
             `${old.namespace}/${old.name}`,
-            saveAndDeleteCommand(tool, old.namespace, [`secret/${old.name}`]),
+            asRoot(saveAndDeleteCommand(tool, old.namespace, [`secret/${old.name}`])),
           ),
     ),
     result.verify(tool("verify")),
