@@ -18,7 +18,8 @@ const table = programs;
 export function installPrograms({ isCi }) {
   if (isCi) {
     installDebianPackages(programNames);
-    for (const each of programNames.filter(isMissing).flatMap((name) => table[name].unpacked ?? [])) unpackDebianPackage(each);
+    for (const each of programNames.filter(isMissing).flatMap((name) => table[name].unpacked ?? []))
+      unpackDebianPackage(each);
   }
   const isComplete = fetchPrograms(programNames);
   if (isCi && !isComplete) {

@@ -87,7 +87,10 @@ export const programs = {
   ssh: { debian: "openssh-client" },
   sshd: { debian: "openssh-server" },
   sudo: { debian: "sudo" },
-  "sudo-rs": { unpacked: sudoRs, locate: () => existing(join(unpackedDirectory(sudoRs), "usr/lib/cargo/bin/sudo")) },
+  "sudo-rs": {
+    unpacked: sudoRs,
+    locate: () => existing(join(unpackedDirectory(sudoRs), "usr/lib/cargo/bin/sudo")),
+  },
   "systemd-analyze": { debian: "systemd" },
   tcsh: { debian: "tcsh" },
   // The directory with the programs under their usual names.

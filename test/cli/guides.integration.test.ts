@@ -106,10 +106,9 @@ describe("the commands of a guide with a cluster file", needs("openssl"), () => 
   }
 
   it("recover the cluster", async () => {
-    const commands = readCommands("recover.md", "Recover the cluster").replaceAll("sudo ", "").replace(
-      /^perennial$/m,
-      "$& || test $? = 3",
-    );
+    const commands = readCommands("recover.md", "Recover the cluster")
+      .replaceAll("sudo ", "")
+      .replace(/^perennial$/m, "$& || test $? = 3");
     await runOnCluster(`${commands}\nopenssl verify -CAfile "$pki/ca.crt" "$pki/apiserver.crt"`);
   });
 

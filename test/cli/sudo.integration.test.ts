@@ -12,7 +12,7 @@ const check = "sudo bin/perennial check -f cluster.yaml";
 const loggedIn = "SSH login and root access work on 2 of 2 remote nodes.";
 const keyQuestion = "Trust these keys";
 const passwordPrompt = "sudo password for the remote nodes";
-const listKeys = 'for n in 2 3; do echo 192.0.2.1$n $(cat /etc/ssh/m$n-ed25519.pub); done';
+const listKeys = "for n in 2 3; do echo 192.0.2.1$n $(cat /etc/ssh/m$n-ed25519.pub); done";
 
 let site: SudoSite;
 
@@ -22,7 +22,9 @@ function useSite(sudo: "sudo" | "sudo-rs"): void {
   });
   afterAll(() => site.stop());
   beforeEach(async () => {
-    await site.asRoot("rm -rf cluster.yaml /root/.ssh ../.ssh/*; cp -p ../key ../.ssh/id_ed25519; : >/var/log/sshd");
+    await site.asRoot(
+      "rm -rf cluster.yaml /root/.ssh ../.ssh/*; cp -p ../key ../.ssh/id_ed25519; : >/var/log/sshd",
+    );
   });
 }
 
@@ -34,7 +36,9 @@ const readSettings = async () => (parse(await site.asRoot("cat cluster.yaml")) a
 
 function writeCluster(ssh = "{user: ops, sudo: true, asInvokingUser: true}") {
   const nodes = "[{name: m1, local: true}, {name: m2, address: 192.0.2.12}, {name: m3, address: 192.0.2.13}]";
-  return site.asRoot(`echo '{apiVersion: perennial/v1, kind: Cluster, name: c, ssh: ${ssh}, nodes: ${nodes}}' >cluster.yaml`);
+  return site.asRoot(
+    `echo '{apiVersion: perennial/v1, kind: Cluster, name: c, ssh: ${ssh}, nodes: ${nodes}}' >cluster.yaml`,
+  );
 }
 
 for (const sudo of ["sudo", "sudo-rs"] as const) {
@@ -47,14 +51,21 @@ for (const sudo of ["sudo", "sudo-rs"] as const) {
 
       const first = await site.type(init);
       expect(first.out).toContain(loggedIn);
-      expect([first.code, count(first.out, keyQuestion), count(first.out, passwordPrompt)]).toEqual([0, 1, 1]);
+      expect([first.code, count(first.out, keyQuestion), count(first.out, passwordPrompt)]).toEqual([
+        0, 1, 1,
+      ]);
       const stored = await site.asRoot("sort ../.ssh/known_hosts | ssh-keygen -lf -");
       expect(first.out.match(/SHA256:\S+/g)).toEqual(stored.match(/SHA256:\S+/g));
       expect(await readSettings()).toEqual({ user: "ops", sudo: true, asInvokingUser: true });
 
       const renewal = await site.type(`${lastCommand(first.out)} --no-probe --keep-key`);
-      expect([renewal.code, count(renewal.out, keyQuestion), count(renewal.out, passwordPrompt)], renewal.out).toEqual([0, 0, 1]);
-      await site.asRoot("for f in /home/.site/nodes/m?/etc/kubernetes/pki/apiserver.crt; do openssl x509 -checkend 0 -in $f; done");
+      expect(
+        [renewal.code, count(renewal.out, keyQuestion), count(renewal.out, passwordPrompt)],
+        renewal.out,
+      ).toEqual([0, 0, 1]);
+      await site.asRoot(
+        "for f in /home/.site/nodes/m?/etc/kubernetes/pki/apiserver.crt; do openssl x509 -checkend 0 -in $f; done",
+      );
       expect(first.out + renewal.out).not.toContain(opsPassword);
       expect(await readKnownHosts()).toBe(await site.asRoot(listKeys));
       expect(await site.asRoot("stat -c %U cluster.yaml ../.ssh/known_hosts")).toBe("ops\nops\n");
@@ -63,13 +74,17 @@ for (const sudo of ["sudo", "sudo-rs"] as const) {
 
     it("logs in with the agent, whose variable sudo removes", async () => {
       await trustHosts();
-      const { out } = await site.type(`rm ~/.ssh/id_ed25519; eval $(ssh-agent); ssh-add ~/key; ${init}; ssh-agent -k`);
+      const { out } = await site.type(
+        `rm ~/.ssh/id_ed25519; eval $(ssh-agent); ssh-add ~/key; ${init}; ssh-agent -k`,
+      );
       expect(out).toContain(loggedIn);
     });
 
     it("is asked once for a wrong password, and told once", async () => {
       await Promise.all([trustHosts(), writeCluster()]);
-      const { code, out } = await site.type("sudo bin/perennial renew --all --no-probe -f cluster.yaml", { password: "wrong" });
+      const { code, out } = await site.type("sudo bin/perennial renew --all --no-probe -f cluster.yaml", {
+        password: "wrong",
+      });
       expect([code, count(out, passwordPrompt), count(out, "sudo failed")], out).toEqual([4, 1, 1]);
       expect(out).toMatch(/sudo failed on m2, m3: .*password/);
     });
@@ -81,7 +96,9 @@ describe("the login under sudo", needs("sudo-site"), () => {
 
   it("stores no host key for --yes, or without a terminal, and advises a command that does", async () => {
     await writeCluster();
-    const declined = await site.type("sudo bin/perennial renew --yes --no-probe -f cluster.yaml", { trust: "no" });
+    const declined = await site.type("sudo bin/perennial renew --yes --no-probe -f cluster.yaml", {
+      trust: "no",
+    });
     expect([declined.code, count(declined.out, keyQuestion)], declined.out).toEqual([4, 1]);
     const { out } = await site.type(`echo yes | ${check}`);
     expect([count(out, keyQuestion), count(out, "host keys of 2 nodes are unknown")], out).toEqual([0, 1]);
@@ -102,11 +119,21 @@ describe("the login under sudo", needs("sudo-site"), () => {
   });
 
   it("uses the flags for the user, the key, the port and an unknown jump host", async () => {
-    await site.type(String.raw`rm ~/.ssh/id_ed25519; printf 'Host 192.0.2.11\nIdentityFile ~/key\n' >~/.ssh/config`);
-    const { out } = await site.type(`${init} --ssh-user root --ssh-key '~/key' --ssh-port 2222 --ssh-jump 192.0.2.11`);
+    await site.type(
+      String.raw`rm ~/.ssh/id_ed25519; printf 'Host 192.0.2.11\nIdentityFile ~/key\n' >~/.ssh/config`,
+    );
+    const { out } = await site.type(
+      `${init} --ssh-user root --ssh-key '~/key' --ssh-port 2222 --ssh-jump 192.0.2.11`,
+    );
     expect(out).toContain(loggedIn);
     expect(out).toContain("m2, m3  192.0.2.11  ssh-ed25519");
-    expect(await readSettings()).toEqual({ user: "root", identityFile: "~/key", port: 2222, jump: "192.0.2.11", asInvokingUser: true });
+    expect(await readSettings()).toEqual({
+      user: "root",
+      identityFile: "~/key",
+      port: 2222,
+      jump: "192.0.2.11",
+      asInvokingUser: true,
+    });
     expect((await site.type(check)).out).toContain("on 3 nodes");
     expect(count(await site.asRoot("cat /var/log/sshd"), "Accepted publickey for root")).toBe(4);
   });
@@ -114,7 +141,9 @@ describe("the login under sudo", needs("sudo-site"), () => {
   it("says once that the key is refused, and what to pass", async () => {
     await trustHosts();
     const { out } = await site.type(`rm ~/.ssh/id_ed25519; ${init}`);
-    expect(out.match(/SSH authentication to .* failed/g), out).toEqual(["SSH authentication to m2, m3 failed"]);
+    expect(out.match(/SSH authentication to .* failed/g), out).toEqual([
+      "SSH authentication to m2, m3 failed",
+    ]);
     const retry = lastCommand(out).replace("USER", "ops").replace("FILE", "../key");
     expect((await site.type(retry)).out).toContain(loggedIn);
   });
@@ -126,7 +155,9 @@ describe("the login under sudo", needs("sudo-site"), () => {
   });
 
   it("keeps using root's keys for an existing file, in a root shell, and if only they work", async () => {
-    await site.asRoot(`mkdir /root/.ssh; cp ../key /root/.ssh/id_ed25519; ${listKeys} >/root/.ssh/known_hosts`);
+    await site.asRoot(
+      `mkdir /root/.ssh; cp ../key /root/.ssh/id_ed25519; ${listKeys} >/root/.ssh/known_hosts`,
+    );
     await writeCluster("{}");
     expect((await site.type(check)).out).toContain("Next: sudo bin/perennial renew -f cluster.yaml");
     for (const [command, program] of [
@@ -135,7 +166,10 @@ describe("the login under sudo", needs("sudo-site"), () => {
     ]) {
       const { out } = await site.type(`rm -f cluster.yaml; ${command}`);
       expect(out).toContain(loggedIn);
-      expect([lastCommand(out), await readSettings()]).toEqual([`${program} renew -f cluster.yaml`, undefined]);
+      expect([lastCommand(out), await readSettings()]).toEqual([
+        `${program} renew -f cluster.yaml`,
+        undefined,
+      ]);
     }
     const logins = (await site.asRoot("cat /var/log/sshd")).match(/(?<=Accepted publickey for )\w+/g);
     expect(logins).toEqual(Array(6).fill("root"));
@@ -143,7 +177,9 @@ describe("the login under sudo", needs("sudo-site"), () => {
 
   it("gives new files to the operator, except in root's directories", async () => {
     const { out } = await site.type(`sudo bin/perennial plan apiserver --no-probe --out plan.json
+      sudo mv /etc/kubernetes/pki/ca.key /root/
       sudo bin/perennial csr generate apiserver --keep-key --out a/b
+      sudo mv /root/ca.key /etc/kubernetes/pki/
       sudo bin/perennial init --no-probe --out /etc/c.yaml`);
     const owners = await site.asRoot("stat -c '%U %a' plan.json a a/b a/b/*.csr /etc/c.yaml || true");
     expect(owners, out).toBe("ops 600\nops 700\nops 700\nops 600\nroot 644\n");

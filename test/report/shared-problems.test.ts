@@ -15,8 +15,16 @@ const changed = (host: string): CodedError => ({
 });
 
 it("merges only the nodes with the same cause, and never changed host keys", () => {
-  const errors = { m1: unreachable("m1", "refused"), m2: unreachable("m2", "timeout"), m3: unreachable("m3", "refused"), w1: changed("w1"), w2: changed("w2") };
-  const refusals = Object.entries(errors).map(([node, error]) => refuseUnreachableNode({ node, reason: noReason, error }));
+  const errors = {
+    m1: unreachable("m1", "refused"),
+    m2: unreachable("m2", "timeout"),
+    m3: unreachable("m3", "refused"),
+    w1: changed("w1"),
+    w2: changed("w2"),
+  };
+  const refusals = Object.entries(errors).map(([node, error]) =>
+    refuseUnreachableNode({ node, reason: noReason, error }),
+  );
   const { error, hint } = renderError(new AppError("refused", { refusals }), "en");
   expect(error.match(/(?<=failed to connect to )[^:]+/g)).toEqual(["m1, m3", "m2", "w1", "w2"]);
   expect(hint.filter((line) => line.includes("ssh -v"))).toHaveLength(2);

@@ -106,7 +106,10 @@ const capabilities: Readonly<Record<CapabilityName, Capability>> = {
   // test/support/sudo-site.sh puts an overlay on its /etc.
   "sudo-site": {
     requires: ["ssh-server", "sudo", "ip", "openssl", "bash"],
-    probe: () => inScratchDirectory("grep -qw overlay /proc/filesystems && unshare --mount --net --pid --uts --fork true"),
+    probe: () =>
+      inScratchDirectory(
+        "grep -qw overlay /proc/filesystems && unshare --mount --net --pid --uts --fork true",
+      ),
   },
   systemd: { requires: ["ssh-server", "ip", "systemd-analyze"], probe: canHaveSystemd },
 };

@@ -30,9 +30,18 @@ const env = { PATH: "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", LANG: "C", T
 
 export async function startSudoSite(sudo: "sudo" | "sudo-rs"): Promise<SudoSite> {
   const launcher = join(import.meta.dirname, "../../bin/perennial");
-  const inputs = [fixture("kubeadm-ha-expired"), dirname(builtCli()), launcher, process.execPath, programPath(sudo), opsPassword];
+  const inputs = [
+    fixture("kubeadm-ha-expired"),
+    dirname(builtCli()),
+    launcher,
+    process.execPath,
+    programPath(sudo),
+    opsPassword,
+  ];
   const setUp = join(import.meta.dirname, "sudo-site.sh");
-  const site = spawn("unshare", [...namespaces, "--kill-child", "--mount-proc", "sh", setUp, ...inputs], { env });
+  const site = spawn("unshare", [...namespaces, "--kill-child", "--mount-proc", "sh", setUp, ...inputs], {
+    env,
+  });
   const ended = finished(site);
   const failure = await Promise.race([once(site.stdout, "data").then(() => null), ended]);
   if (failure) throw new Error(`sudo-site.sh: ${failure.err}`);
@@ -45,7 +54,15 @@ export async function startSudoSite(sudo: "sudo" | "sudo-rs"): Promise<SudoSite>
       return out;
     },
     async type(command, { trust = "yes", password = opsPassword } = {}) {
-      const asOps = ["setpriv", "--reuid=ops", "--regid=ops", "--init-groups", "env", "HOME=/home/ops", "SHELL=/bin/bash"];
+      const asOps = [
+        "setpriv",
+        "--reuid=ops",
+        "--regid=ops",
+        "--init-groups",
+        "env",
+        "HOME=/home/ops",
+        "SHELL=/bin/bash",
+      ];
       const child = enter(...asOps, "script", "-qec", `umask 077; cd ~/perennial; ${command}`, "/dev/null");
       const answers = [
         [/sudo password for the remote nodes: /, password],

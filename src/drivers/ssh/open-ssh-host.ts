@@ -214,14 +214,14 @@ export function openSshHost(options: OpenSshHostOptions): SshHost {
   /** Opens the relay's shell, on a second connection if the first has no session left. */
   async function openRelayShell(): Promise<RelayShell> {
     try {
-      return { shell: await open(), directory: (await connection()).directory.path };
+      return { shell: await open(), directory: (await connection()).directory.sockets };
     } catch (error) {
       if (!isFull(error)) throw error;
     }
     const second = await dial();
     try {
       const shell = await openOver(second, timeoutMs);
-      return { shell, directory: second.directory.path, disconnect: () => disconnect(second) };
+      return { shell, directory: second.directory.sockets, disconnect: () => disconnect(second) };
     } catch (error) {
       await disconnect(second);
       throw error instanceof OpeningFailed ? explained(error) : error;

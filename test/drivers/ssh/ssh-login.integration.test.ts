@@ -9,7 +9,16 @@ const { signal } = new AbortController();
 
 async function open(hostKey: "unknown" | "other") {
   const sshd = await startSshd({ hostKey });
-  const reach = { kind: "ssh", host: sshd.alias, user: null, port: null, identityFile: null, jump: null, sshConfig: null, sudo: false } as const;
+  const reach = {
+    kind: "ssh",
+    host: sshd.alias,
+    user: null,
+    port: null,
+    identityFile: null,
+    jump: null,
+    sshConfig: null,
+    sudo: false,
+  } as const;
   const host = openSshHost({ name: "m2", reach, sshConfig: sshd.config });
   onTestFinished(async () => {
     await host.close();

@@ -1,10 +1,10 @@
 // Renders manual steps: each object with its commands, the expected result, when to stop, and how to undo the change.
-import { isUnderSudo } from "../../sudo.ts";
 import type { ManualStep } from "../../../core/model/plan/manual-step.ts";
 import { codeBlock, safeMarkdown, safeText } from "../../escape.ts";
 import { manualCommands, manualObject, manualUndo } from "../../manual-steps.ts";
 import type { Messages } from "../../messages.ts";
 import type { Block } from "../../runbook/document.ts";
+import { isUnderSudo } from "../../sudo.ts";
 
 type Words = Messages["plan"];
 
