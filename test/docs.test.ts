@@ -148,6 +148,7 @@ const commands = [
   "rollback",
   "runs list",
   "runs show",
+  "runs follow",
   "runs report",
   "runs close",
   "runs prune",

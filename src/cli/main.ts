@@ -12,6 +12,7 @@ import { nodeArgumentsIn } from "./options/options.ts";
 import { findTypedCommand, explainUsage } from "./options/usage-errors.ts";
 import { createProgram } from "./program.ts";
 import type { Io } from "./terminal/io.ts";
+import { openSession } from "./terminal/session.ts";
 import { terminal } from "./terminal/terminal.ts";
 
 /** Runs one command line; resolves to the exit code. */
@@ -162,9 +163,11 @@ export async function run(): Promise<void> {
   process.exitCode = exitCodes.failed;
   const awake = setInterval(() => {}, awakeMs);
   try {
-    const io = terminal(languageOf(args), args);
+    const session = openSession();
+    const io = terminal(languageOf(args), args, session);
     const isWorker = args[0] === workerCommand && process.send !== undefined;
     process.exitCode = await (isWorker ? (await import("./worker.ts")).runWorker(main, io) : main(args, io));
+    session.end(process.exitCode);
   } finally {
     clearInterval(awake);
   }

@@ -1,13 +1,13 @@
 // Reads the runs of a node together with the repairs of another cluster that its kubeconfig selects.
 import type { AnyFinding } from "../../core/model/checks/finding.ts";
 import { distinctBy } from "../../core/model/distinct.ts";
-import type { RunSummary } from "../../core/model/run/run.ts";
+import type { RunLiveness, RunSummary } from "../../core/model/run/run.ts";
 import { readRunDetails } from "../../engine/journal/runs.ts";
 import { summarizeRun } from "../operations/run/run-summary.ts";
 import { listRunSummaries } from "../operations/run/runs.ts";
-import { readClusterRunStates } from "../snapshot/run-states.ts";
+import { readClusterRunStates, readRunStates } from "../snapshot/run-states.ts";
 import { findRuns, runPlaces } from "../target/run-copies.ts";
-import { type Target, findOtherCluster } from "../target/target.ts";
+import { type Target, findOtherCluster, mainState } from "../target/target.ts";
 import { evaluateRuns } from "./check/run-findings.ts";
 
 /** Lists the runs of the target and of the other cluster that its kubeconfig selects, newest first. */
@@ -47,4 +47,17 @@ export async function findTargetOfRun(target: Target, run: string): Promise<Targ
 /** Returns findings about the unfinished cluster-wide runs that include a single node. */
 export async function clusterRunsOn(target: Target): Promise<readonly AnyFinding[]> {
   return evaluateRuns(await readClusterRunStates(target)).findings;
+}
+
+/** Tells from the lock whether the unfinished one of `runs` is running. It has no entry if this machine cannot check the holder. */
+export async function readRunLiveness(target: Target, runs: readonly RunSummary[]): Promise<RunLiveness> {
+  const liveness = new Map<string, "running" | "interrupted">();
+  if (!runs.some(({ state }) => state === "running-or-crashed" || state === "rolling-back")) return liveness;
+  const { findings } = evaluateRuns(await readRunStates(target, [], mainState(target)));
+  if (findings.some(({ code }) => code === "runs-unreadable")) return liveness;
+  for (const { code, params } of findings) {
+    if (code === "run-unfinished") liveness.set(params.run, "interrupted");
+    if (code === "run-locked" && params.life === "alive") liveness.set(params.run, "running");
+  }
+  return liveness;
 }

@@ -55,14 +55,18 @@ export async function confirmReconstructed(plan: Plan, options: ConfirmOptions):
 }
 
 /**
- * Prompts for confirmation unless `--yes` was given.
+ * Prompts for confirmation unless `--yes` was given. A confirmed command survives the loss of its terminal.
  * @throws AppError `confirmation-needed` without a terminal, `output-lost`, `declined`
  */
-export async function confirm(
+export async function confirm(question: string, options: ConfirmOptions): Promise<void> {
+  if (!options.isYes) await requireAnswer(question, options);
+  options.io.session?.surviveHangup();
+}
+
+async function requireAnswer(
   question: string,
-  { isYes, command, look = "", word = "yes", warning = [], isOneOfSeveral = false, io }: ConfirmOptions,
+  { command, look = "", word = "yes", warning = [], isOneOfSeveral = false, io }: ConfirmOptions,
 ): Promise<void> {
-  if (isYes) return;
   if (!io.isInteractive) {
     const typed = io.args.map(shellQuote).join(" ");
     const known = warning.length === 0 ? {} : { warning };

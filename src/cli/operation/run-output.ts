@@ -31,6 +31,7 @@ import { reportOldCaCopies } from "./after-ca-renewal.ts";
 import { parseLockHolder } from "./lock-holder.ts";
 import type { PrintNext } from "./next-step-last.ts";
 import { reportFailure } from "./run-failure.ts";
+import { saveOutput } from "./save-output.ts";
 import { approveCopies, reportStages } from "./stage-output.ts";
 
 export interface RunCommandOptions {
@@ -47,7 +48,7 @@ export interface RunCommandOptions {
 }
 
 export interface RunOutputContext {
-  readonly options: RunCommandOptions & { readonly output: string };
+  readonly options: RunCommandOptions & Partial<NodeOptions> & { readonly output: string };
   readonly io: Io;
   readonly target: Target;
   /** Marks the progress lines about the run as a whole. */
@@ -131,6 +132,7 @@ export function openRunDisplay({ options, io, target, label = "renew" }: RunOutp
     ...(options.breakLockOf === undefined ? {} : { breakLockOf: parseLockHolder(options.breakLockOf) }),
     ...(options.window === undefined ? {} : { window: parseWindow(options.window) }),
   };
+  saveOutput(target, options, io);
   const isData = options.output === "json";
   let line = isData ? null : openStatusLine(io);
   const print = (write: () => void): void => (line ? line.print(write) : write());
@@ -151,6 +153,8 @@ export function openRunDisplay({ options, io, target, label = "renew" }: RunOutp
     print(() => io.err(`hint: ${cliMessages(io.lang).stopping(String(io.signal.reason))}\n`));
   io.signal.addEventListener("abort", stopping, { once: true });
   const onEvent = (event: RunEvent): void => {
+    if (event.type === "run-started" || event.type === "run-resumed" || event.type === "rollback-started")
+      io.session?.recordRun(event.run);
     if (isData) return io.out(`${JSON.stringify({ ...event, at: io.now() })}\n`);
     show(progress.linesFor(event));
     line?.emit(event);

@@ -37,6 +37,7 @@ const commonOptions: Readonly<Record<string, readonly string[]>> = {
   rollback: ["file", "kubeconfig", "break-lock", "trust-old-keys", "yes"],
   "runs list": ["file", "kubeconfig", "output"],
   "runs show": ["file", "kubeconfig", "output"],
+  "runs follow": ["file", "kubeconfig"],
   "runs report": ["file", "kubeconfig", "output", "out"],
   "runs close": ["file", "kubeconfig", "break-lock", "yes"],
   "runs prune": ["file", "keep", "older-than", "yes"],

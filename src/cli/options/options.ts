@@ -141,6 +141,7 @@ export const clusterCommands: ReadonlySet<string> = new Set([
   "rollback",
   "runs list",
   "runs show",
+  "runs follow",
   "runs report",
   "runs close",
   "runs prune",

@@ -258,9 +258,9 @@ type KubeconfigText = typeof import("../../report/text/checks/in-cluster-text.ts
 /** Returns a function that gives the renderers for a result without nodes, and undefined for any other result. */
 export async function loadKubeconfigText<T>(
   { answers }: ClusterOutcomes<T>,
-  toResult: (answer: T) => CheckResult,
+  toResult: (answer: T) => CheckResult | undefined,
 ): Promise<(result: CheckResult) => KubeconfigText | undefined> {
-  const isNeeded = answers.some((one) => "answer" in one && toResult(one.answer).skippedNodes !== undefined);
+  const isNeeded = answers.some((one) => "answer" in one && toResult(one.answer)?.skippedNodes !== undefined);
   const text = isNeeded ? await import("../../report/text/checks/in-cluster-text.ts") : undefined;
   return ({ skippedNodes }) => skippedNodes && text;
 }

@@ -63,6 +63,8 @@ const examples: Readonly<Record<ExampleKey, string>> = {
   runsShow: "runs show",
   runsListCluster: "runs list -f cluster.yaml",
   runsShowJson: "runs show -f cluster.yaml -o json",
+  runsFollow: "runs follow",
+  runsFollowCluster: "runs follow -f cluster.yaml",
   runsReportText: "runs report",
   runsReport: "runs report -o html --out report.html",
   runsClose: "runs close",

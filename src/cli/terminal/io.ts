@@ -1,7 +1,22 @@
 // The interface through which commands print and prompt, so that tests can replace the terminal.
+import type { CommandLogWriter } from "../../core/model/run/command-log.ts";
 import type { Language } from "../../report/language.ts";
 
+/** Starts every text that redraws the status line. */
+export const eraseLine = "\r\u001b[K";
+
+/** The tie between a process and its terminal. */
+export interface Session {
+  /** Called after a confirmation. From then on, the command continues if its terminal is closed or stops accepting output. */
+  surviveHangup(): void;
+  /** Sets the log for the output since the confirmation. It is opened when a run starts or the terminal is lost. */
+  saveOutput(open: () => CommandLogWriter): void;
+  recordRun(run: string): void;
+}
+
 export interface Io {
+  /** Absent if the command does not own the process. */
+  readonly session?: Session;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly lang: Language;
   /** The command-line arguments, without the program name. */

@@ -6,7 +6,7 @@ import {
   formatStatusLine,
   reading,
 } from "../../report/text/runs/status-line.ts";
-import type { Io } from "./io.ts";
+import { eraseLine, type Io } from "./io.ts";
 
 export interface StatusLine {
   emit(event: RunEvent): void;
@@ -17,7 +17,6 @@ export interface StatusLine {
   close(): void;
 }
 
-const clear = "\r\u001b[K";
 const everyMs = 1000;
 
 /** The functions that erase the open status lines. */
@@ -45,11 +44,11 @@ export function openStatusLine(
   const draw = (): void => {
     const line = formatStatusLine(state, { lang, width, elapsedMs: Math.max(0, now() - startedAt) });
     if (line === shown || pauses > 0) return;
-    out(`${clear}${line}`);
+    out(`${eraseLine}${line}`);
     shown = line;
   };
   const wipe = (): void => {
-    if (shown !== "") out(clear);
+    if (shown !== "") out(eraseLine);
     shown = "";
   };
   erasers.add(wipe);

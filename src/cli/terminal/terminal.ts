@@ -1,6 +1,5 @@
 // Implements `Io` for the real terminal.
-import { setMaxListeners } from "node:events";
-import { fstatSync, writeSync } from "node:fs";
+import { type EventEmitter, setMaxListeners } from "node:events";
 import { setSuggestedFile } from "../../report/commands/cluster-file.ts";
 import { chooseLanguage, type Language } from "../../report/language.ts";
 import { defaultProgramName, repeatLanguage, setProgramName } from "../../report/program-name.ts";
@@ -8,16 +7,18 @@ import { setSudoCall } from "../../report/sudo.ts";
 import { listFileNames } from "../options/suggested-file.ts";
 import { detectProgramName, detectSudoCall } from "./called-name.ts";
 import type { Io } from "./io.ts";
+import { mayBeTerminal } from "./output.ts";
+import type { TerminalSession } from "./session.ts";
 
 /**
  * Creates the `Io` of this process. It uses getters, because accessing process.stdin or process.stdout loads Node's terminal and
  * network modules, which most commands do not need.
  */
-export function terminal(lang: Language, words: readonly string[]): Io {
+export function terminal(lang: Language, words: readonly string[], session: TerminalSession): Io {
   const { env } = process;
-  const mayBeTerminal = isCharacterDevice(1);
+  const isDevice = mayBeTerminal(1);
+  const err = (text: string): void => session.write("err", text);
   let controller: AbortController | null = null;
-  let unwritten: string | null = null;
   setProgramName(detectProgramName(env) ?? defaultProgramName);
   if (!isReadByPrograms(words)) setSudoCall(detectSudoCall(env));
   if (lang !== chooseLanguage({ env }) && !isReadByPrograms(words)) repeatLanguage(lang);
@@ -26,21 +27,18 @@ export function terminal(lang: Language, words: readonly string[]): Io {
     environment: env,
     lang,
     args: words,
-    out(text) {
-      unwritten ??= writeAll(1, text);
-    },
-    // There is nowhere to report a failure to write to stderr.
-    err: (text) => void writeAll(2, text),
-    unwritten: () => unwritten,
+    session,
+    out: (text) => session.write("out", text),
+    err,
+    unwritten: () => session.unwritten(),
     get isInteractive() {
-      return process.stdin.isTTY && process.stderr.isTTY;
+      return !session.isHungUp() && process.stdin.isTTY && process.stderr.isTTY;
     },
-    hasColor: wantsColor(env, mayBeTerminal),
+    hasColor: wantsColor(env, isDevice),
     // A serial console, or ssh -tt from a script, reports 0 columns.
-    width:
-      mayBeTerminal && process.stdout.isTTY && process.stdout.columns > 0 ? process.stdout.columns : null,
-    prompt: ask,
-    askSecret,
+    width: isDevice && process.stdout.isTTY && process.stdout.columns > 0 ? process.stdout.columns : null,
+    prompt: (question) => session.ask(question, (signal) => ask(question, signal, err)),
+    askSecret: (question) => session.ask(question, () => askSecret(question, err)),
     readInput,
     input() {
       controller ??= abortOnSignals();
@@ -63,16 +61,6 @@ function abortOnSignals(): AbortController {
   return controller;
 }
 
-/** Checks whether a descriptor may be a terminal, without loading modules. False for pipes, files and /dev/null (major 1). */
-function isCharacterDevice(descriptor: number): boolean {
-  try {
-    const stats = fstatSync(descriptor);
-    return stats.isCharacterDevice() && stats.rdev >> 8 !== 1;
-  } catch {
-    return false;
-  }
-}
-
 /** Decides whether to use colour (https://no-color.org). FORCE_COLOR enables it even in a pipe, and TERM=dumb disables it. */
 function wantsColor(env: NodeJS.ProcessEnv, isTerminal: boolean): boolean {
   if (env["NO_COLOR"]) return false;
@@ -80,43 +68,28 @@ function wantsColor(env: NodeJS.ProcessEnv, isTerminal: boolean): boolean {
   return isTerminal && env["TERM"] !== "dumb";
 }
 
-/**
- * Writes synchronously, so that nothing is lost when the process exits. Returns the error code if the write fails, as on a full
- * disk, otherwise null. A closed pipe (`| head`) is not an error.
- */
-function writeAll(descriptor: number, text: string): string | null {
-  let rest = Buffer.from(text);
-  while (rest.length > 0) {
-    try {
-      rest = rest.subarray(writeSync(descriptor, rest));
-    } catch (error) {
-      const code = error instanceof Error && "code" in error ? error.code : "";
-      if (code === "EPIPE") return null;
-      if (code !== "EAGAIN") return typeof code === "string" ? code : "unknown";
-    }
-  }
-  return null;
-}
-
-/** Prompts for one line. Ctrl-D, Ctrl-C and the end of input return an empty answer, which declines. */
-async function ask(question: string): Promise<string> {
+/** Prompts for one line. Ctrl-D, Ctrl-C, the end of input and a lost terminal return an empty answer, which declines. */
+async function ask(question: string, signal: AbortSignal, err: Io["err"]): Promise<string> {
   if (process.stdin.readableEnded) return "";
   // The promise API is unsuitable: after Ctrl-D, it never settles in Node.js 20 and rejects in Node.js 24.
   const { createInterface } = await import("node:readline");
-  const lines = createInterface({ input: process.stdin, output: process.stderr });
+  // A lost terminal fails every read, write and change of mode. An unhandled error would end the run.
+  for (const stream of [process.stdin, process.stderr] as EventEmitter[]) stream.on("error", () => {});
+  const lines = createInterface({ input: process.stdin, output: process.stderr, signal });
   const answer = await new Promise<string | null>((resolve) => {
     lines.once("close", () => resolve(null));
+    lines.on("error", () => resolve(null));
     lines.question(question, resolve);
   });
   lines.close();
-  if (answer === null) writeAll(2, "\n");
+  if (answer === null) err("\n");
   return answer ?? "";
 }
 
-async function askSecret(question: string): Promise<string> {
+async function askSecret(question: string, err: Io["err"]): Promise<string> {
   const { askWithoutEcho, readPasswordLine } = await import("./secret-input.ts");
   if (!process.stdin.isTTY || !process.stderr.isTTY) return readPasswordLine();
-  return askWithoutEcho(process.stdin, question, (text) => void writeAll(2, text));
+  return askWithoutEcho(process.stdin, question, err);
 }
 
 async function readInput(): Promise<Uint8Array> {

@@ -157,6 +157,8 @@ function start(command: string, args: readonly string[], files: readonly number[
     input,
     encoding: "utf8",
     timeout: 10_000,
+    // Keeps the terminal's SIGHUP from the program. spawnSync supports this option, although its type omits it.
+    ...({ detached: true } as object),
     env: { PATH: process.env["PATH"], LC_ALL: "C" },
   });
   if (result.error) throw result.error;

@@ -110,7 +110,7 @@ export function makeState(state: StateBase): number {
 
 /** The entries that this tool creates in a state directory, plus `lost+found` for a dedicated file system. */
 const ownEntries =
-  /^(?:runs|lock|clusters|pending|processes|serve|issued-users\.jsonl|by-hand-.+|lost\+found)$/;
+  /^(?:runs|lock|clusters|output|pending|processes|serve|issued-users\.jsonl|by-hand-.+|lost\+found)$/;
 
 /**
  * Restricts the state directory to mode 0700, because it holds backups of keys. Throws `state-unsafe` if it contains unrelated

@@ -55,6 +55,12 @@ export function addRuns(program: Command, { io, messages: words, done }: Command
     .action(async (run: string, _: unknown, command: Command) => {
       await done((await load()).runRunsShow(run, command.optsWithGlobals<RunsOptions>(), io));
     });
+  addClusterOption(
+    addNodeOptions(runs.command("follow").description(words.sub["runs follow"]), words),
+    words,
+  ).action(async (_: unknown, command: Command) => {
+    await done((await import("./follow.ts")).runRunsFollow(command.optsWithGlobals<RunsOptions>(), io));
+  });
   const report = addClusterOption(
     addNodeOptions(runs.command("report").description(words.sub["runs report"]), words),
     words,

@@ -15,6 +15,7 @@ import {
   listSelectedRuns,
   clusterRunsOn,
   listRunsWithCopies,
+  readRunLiveness,
 } from "../../../app/queries/selected-runs.ts";
 import type { OperationRun } from "../../../app/snapshot/stored-runs.ts";
 import type { Target } from "../../../app/target/target.ts";
@@ -36,6 +37,7 @@ import { exitCodes } from "../../exit-codes.ts";
 import { confirm } from "../../operation/confirm.ts";
 import type { PrintNext } from "../../operation/next-step-last.ts";
 import { withJsonErrors, runWithProgress } from "../../operation/run-output.ts";
+import { saveOutput } from "../../operation/save-output.ts";
 import { reportResume, singlePlanCommands } from "../../operation/single-plan.ts";
 import { parseDuration } from "../../options/durations.ts";
 import { parseMinReadyOption } from "../../options/min-ready.ts";
@@ -43,12 +45,16 @@ import { type NodeOptions, nodeArguments } from "../../options/options.ts";
 import { withRunTarget } from "../../options/targets.ts";
 import type { Io } from "../../terminal/io.ts";
 import { writeOut } from "../../terminal/write-out.ts";
+import { findFollowNotice } from "./follow.ts";
 import type { OperationCommands, StoredRunOptions } from "./operations.ts";
 
 export function runResume(run: string | undefined, options: StoredRunOptions, io: Io): Promise<number> {
   // Reject an invalid value before any node is contacted.
   parseMinReadyOption(options);
   const action = async (target: Target): Promise<number> => {
+    // The run was confirmed when it started.
+    io.session?.surviveHangup();
+    saveOutput(target, options, io);
     const named = await findRunToResume(target, run ?? null);
     const stored =
       named ??
@@ -118,9 +124,13 @@ export async function runRunsList(
     const { noRuns, noRunsOfCluster } = cliMessages(io.lang);
     if (options.output === "json") io.out(renderJson(list));
     else if (options.output === "yaml") io.out(renderYaml(list));
-    else if (list.length > 0) io.out(renderRuns(list, { lang: io.lang }));
+    else if (list.length > 0)
+      io.out(renderRuns(list, { lang: io.lang, liveness: await readRunLiveness(target, list) }));
     else io.out(`${isOneNode ? noRuns : noRunsOfCluster}\n`);
-    if (isOneNode) await printClusterRuns(target, options, io);
+    const notice =
+      options.output === "table" ? await findFollowNotice(target, nodeArguments(options), io) : null;
+    if (notice !== null) io.out(`\n${notice.text}`);
+    if (isOneNode && notice?.isRunning !== true) await printClusterRuns(target, options, io);
     return exitCodes.ok;
   });
 }
@@ -137,13 +147,22 @@ async function printClusterRuns(target: Target, options: RunsOptions, io: Io): P
 }
 
 export async function runRunsShow(run: string, options: RunsOptions, io: Io): Promise<number> {
-  const summary = await withRunTarget({ ...options, isQuery: true }, io, async (target) =>
-    readRunSummary(await findTargetOfRun(target, run), run),
-  );
-  if (options.output === "json") io.out(renderJson(summary));
-  else if (options.output === "yaml") io.out(renderYaml(summary));
-  else io.out(renderRun(summary, { lang: io.lang, targetArgs: nodeArguments(options) }));
-  return exitCodes.ok;
+  const targetArgs = nodeArguments(options);
+  return withRunTarget({ ...options, isQuery: true }, io, async (selected) => {
+    const target = await findTargetOfRun(selected, run);
+    const summary = await readRunSummary(target, run);
+    if (options.output === "json") io.out(renderJson(summary));
+    else if (options.output === "yaml") io.out(renderYaml(summary));
+    else {
+      const liveness = await readRunLiveness(target, [summary]);
+      const notice =
+        liveness.get(summary.run) === "running" ? await findFollowNotice(target, targetArgs, io) : null;
+      io.out(
+        [renderRun(summary, { lang: io.lang, targetArgs, liveness }), notice?.text ?? []].flat().join("\n"),
+      );
+    }
+    return exitCodes.ok;
+  });
 }
 
 export type RunsReportOptions = NodeOptions & { readonly output: "md" | "html"; readonly out?: string };

@@ -188,6 +188,9 @@ export interface RunSummary {
   }[];
 }
 
+/** Whether the processes of unfinished runs still exist, where that is known. */
+export type RunLiveness = ReadonlyMap<RunId, "running" | "interrupted">;
+
 export interface RunFailure {
   /** The ID of the failed step: empty if no step failed, or like `m2/` if a whole node did. */
   readonly step: string;

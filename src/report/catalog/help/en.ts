@@ -65,6 +65,7 @@ export const cliHelpEn = {
   sub: {
     "runs list": "List runs, newest first",
     "runs show": "Show a run's operator, time, reason and changes",
+    "runs follow": "Print the output of the current or latest run until it ends",
     "runs report": "Generate a report of a run for a change ticket",
     "runs close": "Mark a run that cannot be resumed or rolled back as closed, without changing any file",
     "runs prune": "Delete old runs and their backups; they can no longer be rolled back",
@@ -333,6 +334,8 @@ export const cliHelpEn = {
     runsListCluster: "List the runs of a cluster",
     runsShow: "Show the latest run of this node",
     runsShowJson: "Show the latest run of a cluster, as JSON",
+    runsFollow: "Follow a run after its terminal was closed",
+    runsFollowCluster: "Follow the run of one cluster",
     runsReportText: "Print a Markdown report of the latest run",
     runsClose: "Close the latest run of this node",
     runsCloseCluster: "Close the latest run of a cluster",

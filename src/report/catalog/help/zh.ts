@@ -65,6 +65,7 @@ export const cliHelpZh: typeof cliHelpEn = {
   sub: {
     "runs list": "列出运行记录，最新的在前",
     "runs show": "查看一次运行的操作者、时间、原因和更改",
+    "runs follow": "持续显示当前或最近一次运行的输出，直到其结束",
     "runs report": "生成一次运行的报告，供变更工单归档",
     "runs close": "把无法继续也无法回滚的运行标记为已关闭，文件保持现状",
     "runs prune": "删除旧的运行记录及其备份，删除后无法回滚",
@@ -311,6 +312,8 @@ export const cliHelpZh: typeof cliHelpEn = {
     runsListCluster: "列出集群的运行记录",
     runsShow: "查看本节点最近一次运行",
     runsShowJson: "以 JSON 查看集群最近一次运行",
+    runsFollow: "终端断开后继续跟踪运行",
+    runsFollowCluster: "跟踪指定集群的运行",
     runsReportText: "输出最近一次运行的 Markdown 报告",
     runsClose: "关闭本节点最近一次运行",
     runsCloseCluster: "关闭集群最近一次运行",

@@ -48,6 +48,23 @@ export const runs = {
     open: "not started",
   },
   openHint: (resume: string, rollback: string) => `${resume} finishes the run; ${rollback} rolls it back`,
+  liveness: { running: "running", interrupted: "interrupted", rollbackInterrupted: "rollback interrupted" },
+  follow: {
+    subject: (run: string | null, cluster: string | null) =>
+      `${run === null ? "An operation" : `Run ${run}`}${cluster === null ? "" : ` on cluster ${cluster}`}`,
+    running: (subject: string, p: { readonly user: string; readonly pid: number; readonly since: string }) =>
+      `${subject} is still running (pid ${p.pid}, started by ${p.user} on ${p.since}).`,
+    ended: (subject: string, at: string, exitCode: number) =>
+      `${subject} ${exitCode === 0 ? "finished" : `ended with exit code ${exitCode}`} on ${at}.`,
+    interrupted: (subject: string) => `${subject} was interrupted.`,
+    missed: (command: string) => `Its terminal was lost. To see the result and the next steps: ${command}`,
+    directory: (path: string) => `the commands and paths below are relative to ${path}`,
+    continues: (command: string) => `the run continues. To follow it again: ${command}`,
+    killed: "the process ended without a result, usually because it was killed or the machine restarted",
+    resume: (command: string) => `finish the run: ${command}`,
+    none: "found no saved output of a run. Output is saved only on the machine, and for the user, that started the run",
+    list: (command: string) => `list the runs: ${command}`,
+  },
   shortProgress: {
     timed: (text: string, seconds: string) => `${text} (${seconds} s)`,
     verified: (text: string) => `${text} and verified`,

@@ -54,6 +54,22 @@ export const runs: typeof english = {
     open: "未开始",
   },
   openHint: (resume, rollback) => `${resume} 继续完成，${rollback} 回滚到运行前`,
+  liveness: { running: "运行中", interrupted: "已中断", rollbackInterrupted: "回滚已中断" },
+  follow: {
+    subject: (run, cluster) =>
+      `${cluster === null ? "" : `集群 ${cluster} 的`}${run === null ? "操作" : `运行 ${run} `}`,
+    running: (subject, p) => `${subject}仍在进行（pid ${p.pid}，由 ${p.user} 于 ${p.since} 发起）。`,
+    ended: (subject, at, exitCode) =>
+      `${subject}已于 ${at} ${exitCode === 0 ? "完成" : `结束，退出码为 ${exitCode}`}。`,
+    interrupted: (subject) => `${subject}已中断。`,
+    missed: (command) => `当时终端已断开。查看结果和后续步骤：${command}`,
+    directory: (path) => `以下命令和路径均相对于目录 ${path}`,
+    continues: (command) => `运行仍在继续。再次跟踪：${command}`,
+    killed: "进程未给出结果就已结束，通常是因为进程被终止或机器重启",
+    resume: (command) => `完成该运行：${command}`,
+    none: "未找到已保存的运行输出。输出只保存在发起运行的机器上，且只有发起运行的用户可以查看",
+    list: (command) => `列出运行：${command}`,
+  },
   shortProgress: {
     timed: (text, seconds) => `${text}（${seconds} 秒）`,
     verified: (text) => `${text}，验证通过`,

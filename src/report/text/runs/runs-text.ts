@@ -1,7 +1,13 @@
 // Renders the text output of `runs list`, `runs show` and `runs prune`.
 import { decodeReasons } from "../../../core/model/decode-reason.ts";
 import { AppError, type ErrorCode } from "../../../core/model/errors.ts";
-import type { Actor, RunFailure, RunStepSummary, RunSummary } from "../../../core/model/run/run.ts";
+import type {
+  Actor,
+  RunFailure,
+  RunLiveness,
+  RunStepSummary,
+  RunSummary,
+} from "../../../core/model/run/run.ts";
 import type { ErrorMessages } from "../../catalog/types.ts";
 import { safeData, safeText } from "../../escape.ts";
 import { withoutStore } from "../../file-address.ts";
@@ -12,13 +18,13 @@ import { renderError, renderClosedError, renderEndedError } from "../error-text.
 import { formatTable } from "../table.ts";
 
 /** Renders a table with one row per run, in the given order, with a trailing newline. */
-export function renderRuns(list: readonly RunSummary[], { lang }: { readonly lang: Language }): string {
+export function renderRuns(list: readonly RunSummary[], { lang, liveness }: RunTextOptions): string {
   const text = messagesFor(lang).runs;
   if (list.length === 0) return `${text.none}\n`;
   const rows = safeData(list).map((run) => [
     run.run,
     text.date(run.startedAt),
-    text.states[run.state],
+    formatState(run, liveness, text),
     personOf(run.actor),
     countOf(run, text),
     run.ticket ?? "-",
@@ -45,10 +51,11 @@ export interface RunTextOptions {
   readonly lang: Language;
   /** The command-line arguments that selected the nodes. Suggested commands repeat them. */
   readonly targetArgs?: readonly string[];
+  readonly liveness?: RunLiveness;
 }
 
 /** Renders the details of one run, with a trailing newline. */
-export function renderRun(original: RunSummary, { lang, targetArgs = [] }: RunTextOptions): string {
+export function renderRun(original: RunSummary, { lang, targetArgs = [], liveness }: RunTextOptions): string {
   const tool = toolCommand(targetArgs);
   const text = messagesFor(lang).runs;
   const run = safeData(original);
@@ -56,7 +63,7 @@ export function renderRun(original: RunSummary, { lang, targetArgs = [] }: RunTe
   const isOpen = run.state === "running-or-crashed" || run.state === "rolling-back";
   const head = [
     [labels.run, run.run],
-    [labels.state, text.states[run.state]],
+    [labels.state, formatState(run, liveness, text)],
     ...failureRows(original, { lang, targetArgs }, isOpen),
     [labels.started, text.date(run.startedAt)],
     [labels.ended, run.endedAt === null ? text.notEnded : text.date(run.endedAt)],
@@ -84,10 +91,22 @@ export function renderRun(original: RunSummary, { lang, targetArgs = [] }: RunTe
       ]),
     ),
     section(`${labels.steps} ${countOf(run, text)}`, stepRows(run, text)),
-    isOpen ? `${text.openHint(tool("resume"), tool(`rollback ${run.run}`))}\n` : "",
+    isOpen && liveness?.get(run.run) !== "running"
+      ? `${text.openHint(tool("resume"), tool(`rollback ${run.run}`))}\n`
+      : "",
   ]
     .filter((part) => part !== "")
     .join("\n");
+}
+
+function formatState(
+  { run, state }: RunSummary,
+  liveness: RunLiveness | undefined,
+  text: Messages["runs"],
+): string {
+  const life = liveness?.get(run);
+  if (state === "rolling-back" && life === "interrupted") return text.liveness.rollbackInterrupted;
+  return state === "running-or-crashed" && life !== undefined ? text.liveness[life] : text.states[state];
 }
 
 function section(title: string, rows: readonly (readonly string[])[]): string {
