@@ -6,14 +6,17 @@ import { encodeError } from "../core/model/run/encode-records.ts";
 import { type Language, chooseLanguage, isLanguage } from "../report/language.ts";
 import { commandPath } from "./commands/command-parts.ts";
 import { exitCodeOfError, exitCodeOfSignal, exitCodes } from "./exit-codes.ts";
+import { isReadByProgram } from "./options/kube-session.ts";
 import { translateKubeadmArgs } from "./options/kubeadm-syntax.ts";
 import { reportUnusedFlags } from "./options/named-cluster.ts";
 import { nodeArgumentsIn } from "./options/options.ts";
 import { findTypedCommand, explainUsage } from "./options/usage-errors.ts";
 import { createProgram } from "./program.ts";
+import { startDebugLog } from "./terminal/debug-log.ts";
 import type { Io } from "./terminal/io.ts";
 import { openSession } from "./terminal/session.ts";
 import { terminal } from "./terminal/terminal.ts";
+import { startWaitNotices } from "./terminal/wait-notices.ts";
 
 /** Runs one command line; resolves to the exit code. */
 export async function main(typed: readonly string[], io: Io): Promise<number> {
@@ -34,6 +37,13 @@ export async function main(typed: readonly string[], io: Io): Promise<number> {
     targetArgs = path[0] === "lab" ? [] : nodeArgumentsIn(command.optsWithGlobals());
     reportUnusedFlags(commandPath(command), command.optsWithGlobals(), io);
   });
+  let stopDebugLog = (): void => {};
+  program.hook("preAction", () => {
+    if (program.opts()["debug"] === true) stopDebugLog = startDebugLog(io);
+    // Servers are always waiting, and the daemon parses the stderr of its commands.
+    const isServer = path[0] === "serve" || path[0] === "lab";
+    if (!isServer && !isReadByProgram(io)) startWaitNotices(io);
+  });
   const changes = changing[path.join(" ")] ?? "nothing";
   try {
     await program.parseAsync([...(await withoutApiFile(words, io))], { from: "user" });
@@ -43,6 +53,8 @@ export async function main(typed: readonly string[], io: Io): Promise<number> {
     if (explained !== null) exitCode = await explain(explained, io, { targetArgs, changes, isOfEarlierRun });
     // The lost output has already been reported.
     if (isAppError(explained, "output-lost")) return exitCode;
+  } finally {
+    stopDebugLog();
   }
   return checkOutputDelivered(exitCode, io, { targetArgs, changes });
 }

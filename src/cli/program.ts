@@ -91,6 +91,7 @@ export function createProgram(io: Io, finish: Finish, { first, main } = notInvok
     .description(`${words.tool}\n\n${words.withoutCommand}`)
     .usage("[options] [command]")
     .addOption(languageOption(words))
+    .option("--debug", words.options.debug)
     .option("--help-all", words.helpAll)
     .version(`perennial ${toolVersion}`, "-V, --version", words.commands.version)
     .showSuggestionAfterError(true)

@@ -1,6 +1,6 @@
 // A confirmed run survives the loss of its terminal, and the operator finds it again. The terminals, sshd and sudo are real.
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, constants, existsSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { parseStat, readOrEmpty, sendSignal } from "../../src/drivers/system/processes.ts";
@@ -34,7 +34,7 @@ type OpenTerminal = (line: string) => ChildProcessWithoutNullStreams;
 const localTerminal: OpenTerminal = (line) =>
   spawn("script", ["-qec", `${line} & wait`, "/dev/null"], { env: { PATH: process.env["PATH"] ?? "" } });
 
-/** Starts a command on a terminal. It waits between two files of its run until `letGo` is called. */
+/** Starts a command on a terminal. It waits after its run has replaced a file, until `letGo` is called. */
 function startOnTerminal(words: readonly string[], open = localTerminal) {
   const folder = freshFolder();
   const [hold, status] = [join(folder, "hold"), join(folder, "status")];
@@ -42,7 +42,7 @@ function startOnTerminal(words: readonly string[], open = localTerminal) {
     "env",
     "LANG=C",
     "TERM=xterm",
-    `PERENNIAL_FAILPOINT=run.between-pair:1:hold=${hold}`,
+    `PERENNIAL_FAILPOINT=run.after-swap:1:hold=${hold}`,
     process.execPath,
     builtCli(),
     ...words,
@@ -67,6 +67,16 @@ function startOnTerminal(words: readonly string[], open = localTerminal) {
     },
     held: () => vi.waitFor(() => expect(existsSync(hold), seen).toBe(true), { timeout: 60_000 }),
     letGo: () => rmSync(hold),
+    /** Ctrl-S blocks writes, like the full buffers of a dead connection. */
+    async block() {
+      terminal.stdin.write("\u0013");
+      const file = openSync(
+        `/proc/${pid()}/fd/1`,
+        constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY,
+      );
+      await vi.waitFor(() => expect(() => writeFileSync(file, " ")).toThrow("EAGAIN"), { timeout: 60_000 });
+      closeSync(file);
+    },
     async hangUp() {
       terminal.kill("SIGKILL");
       // Field 7 of proc_pid_stat(5) is the controlling terminal.
@@ -159,9 +169,7 @@ it("finishes a run while the terminal accepts no output, and prints the rest lat
   const root = expiredMaster();
   const command = startOnTerminal([...renewal, "--root", root]);
   await command.held();
-  // Ctrl-S blocks writes, like the full buffers of a dead connection.
-  await command.typeAt("", "\u0013");
-  expect((await on(root)).code).toBe(3);
+  await command.block();
   command.letGo();
   expect(await on(root, "runs", "follow")).toMatchObject({ code: 0 });
   expect(command.seen()).not.toContain("Done: ");

@@ -287,18 +287,18 @@ describe("the short progress", () => {
     expect(progress.waitingLines()).toMatchObject([{ text: timed(waiting("w2 kubelet"), "30.0") }]);
   });
 
-  it("names the awaited process every 30 seconds", () => {
+  it("names the awaited process and activity", () => {
     let at = 0;
     const progress = createShortProgress({ lang: "en", stateDirectory, now: () => at });
     progress.linesFor({ type: "phase-started", phase: "restart", steps: 1 });
     progress.linesFor({ type: "process", node: "m1", consumer: "etcd", state: "stopping" });
-    const lines = [29, 30, 31, 60].flatMap((seconds) => {
+    const lines = [30, 60].flatMap((seconds) => {
       at = seconds * 1000;
-      return progress.waitingLines().map(formatProgressLine);
+      return progress.waitingLines("a probe").map(formatProgressLine);
     });
     const { timed, waiting } = en.runs.shortProgress;
     expect(lines).toEqual(
-      ["30.0", "60.0"].map((seconds) => `[restart] ${timed(waiting("m1 etcd"), seconds)}`),
+      ["30.0", "60.0"].map((seconds) => `[restart] ${timed(waiting("m1 etcd, a probe"), seconds)}`),
     );
   });
 });

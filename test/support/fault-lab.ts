@@ -140,7 +140,7 @@ export class FaultLab {
     const path = join(this.base, "plan.json");
     rmSync(path, { force: true });
     // A member that responds too late would count as down, and the plan would then have no gates.
-    const environment = { PERENNIAL_DEADLINES: "min=20000" };
+    const environment = { PERENNIAL_DEADLINES: "min=20000,waitNotice=86400000" };
     const { code, err } = await this.on(this.file, ["plan", ...words, "--out", path], environment);
     if (code !== 0) throw new Error(err);
     const plan = JSON.parse(readFileSync(path, "utf8")) as Plan;

@@ -27,6 +27,7 @@ import { parseWindow } from "../options/durations.ts";
 import { type NodeOptions, nodeArguments, nodeArgumentsIn } from "../options/options.ts";
 import type { Io } from "../terminal/io.ts";
 import { openStatusLine } from "../terminal/status-line.ts";
+import { setNoticePrinter } from "../terminal/wait-notices.ts";
 import { reportOldCaCopies } from "./after-ca-renewal.ts";
 import { parseLockHolder } from "./lock-holder.ts";
 import type { PrintNext } from "./next-step-last.ts";
@@ -144,11 +145,11 @@ export function openRunDisplay({ options, io, target, label = "renew" }: RunOutp
   const isVerbose = options.verbose === true;
   const createProgress = () => createShortProgress({ ...layout, isVerbose, now: () => io.now() });
   let progress = createProgress();
-  let isPrompting = false;
-  // Without a status line, a long wait would look like a hang.
-  const waitTimer = setInterval(() => {
-    if (!isVerbose && !line && !isPrompting) show(progress.waitingLines());
-  }, 1000).unref();
+  setNoticePrinter((awaited) => {
+    const lines = progress.waitingLines(awaited);
+    show(lines);
+    return lines.length > 0;
+  });
   const stopping = (): void =>
     print(() => io.err(`hint: ${cliMessages(io.lang).stopping(String(io.signal.reason))}\n`));
   io.signal.addEventListener("abort", stopping, { once: true });
@@ -174,14 +175,8 @@ export function openRunDisplay({ options, io, target, label = "renew" }: RunOutp
       signal: io.signal,
       onEvent,
       // This prompt appears between phases, when the status line is not being redrawn.
-      approveCopies: async (copies, isApproved) => {
-        isPrompting = true;
-        try {
-          return await approveCopies(copies, { isApproved, output: options.output }, io);
-        } finally {
-          isPrompting = false;
-        }
-      },
+      approveCopies: (copies, isApproved) =>
+        approveCopies(copies, { isApproved, output: options.output }, io),
       isYes: options.yes === true,
     },
     print,
@@ -194,7 +189,7 @@ export function openRunDisplay({ options, io, target, label = "renew" }: RunOutp
     },
     close() {
       io.signal.removeEventListener("abort", stopping);
-      clearInterval(waitTimer);
+      setNoticePrinter(null);
       line?.close();
     },
   };

@@ -14,11 +14,13 @@ export function getKubeSession(io: Io): KubeSession {
   return session;
 }
 
+/** Checks whether a program reads this standard error, and may store it. */
+export function isReadByProgram({ environment }: Io): boolean {
+  return environment[unattendedVariable] === "1" || environment["PERENNIAL_ERROR_FORMAT"] === "json";
+}
+
 function openSession(io: Io): KubeSession {
-  const { environment } = io;
-  // A program reads this standard error, and may store it.
-  if (environment[unattendedVariable] === "1" || environment["PERENNIAL_ERROR_FORMAT"] === "json")
-    return createKubeSession(null);
+  if (isReadByProgram(io)) return createKubeSession(null);
   const shown = new Set<string>();
   return createKubeSession({
     isInteractive: () => io.isInteractive,

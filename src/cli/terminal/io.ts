@@ -12,6 +12,9 @@ export interface Session {
   /** Sets the log for the output since the confirmation. It is opened when a run starts or the terminal is lost. */
   saveOutput(open: () => CommandLogWriter): void;
   recordRun(run: string): void;
+  isPrompting(): boolean;
+  /** Returns the time of the latest output or answer, on the clock of `performance.now()`. */
+  lastOutputAt(): number;
 }
 
 export interface Io {

@@ -22,6 +22,7 @@ export function openSession(): TerminalSession {
   const log = createDeferredLog();
   const state = { isConfirmed: false, hasRun: false, isHungUp: false, isUnseen: false };
   let question: AbortController | null = null;
+  let lastOutputAt = performance.now();
   const output = openOutput(markUnseen);
   // The signal can arrive after the terminal has been closed.
   const isHungUp = (): boolean => state.isHungUp || isLostTerminal(0);
@@ -54,9 +55,14 @@ export function openSession(): TerminalSession {
     },
     write(stream, text) {
       const isRedraw = text.startsWith(eraseLine);
+      // Without the status line, the notices about long waits take its place, and `runs follow` shows those.
+      if (isRedraw && state.isHungUp) return;
       if (state.isConfirmed && !isRedraw) log.write({ type: "text", stream, text });
       output.write(stream, text);
+      if (text !== "") lastOutputAt = performance.now();
     },
+    lastOutputAt: () => lastOutputAt,
+    isPrompting: () => question !== null,
     unwritten: () => output.failure(),
     isHungUp,
     async ask(text, read) {
@@ -69,6 +75,7 @@ export function openSession(): TerminalSession {
       } finally {
         clearTimeout(timer);
         question = null;
+        lastOutputAt = performance.now();
       }
     },
     end(exitCode) {

@@ -1,5 +1,6 @@
 // Redraws a status line at the bottom of the terminal during a read or a run. Other output is written above it.
 import type { RunEvent } from "../../core/model/run/event.ts";
+import { describeActivities } from "../../report/text/runs/activity-text.ts";
 import {
   type StatusLineState,
   reduceStatusLine,
@@ -7,6 +8,7 @@ import {
   reading,
 } from "../../report/text/runs/status-line.ts";
 import { eraseLine, type Io } from "./io.ts";
+import { listAwaited } from "./pending-activities.ts";
 
 export interface StatusLine {
   emit(event: RunEvent): void;
@@ -30,6 +32,10 @@ export function pauseStatusLine(): () => void {
   return () => void (pauses -= 1);
 }
 
+export function isStatusLinePaused(): boolean {
+  return pauses > 0;
+}
+
 /** Starts the status line. Returns null if it cannot be redrawn: in a pipe, with `NO_COLOR`, or with `TERM=dumb`. */
 export function openStatusLine(
   io: Pick<Io, "lang" | "width" | "hasColor" | "now" | "out">,
@@ -42,7 +48,11 @@ export function openStatusLine(
   let state: StatusLineState = reading;
   let shown = "";
   const draw = (): void => {
-    const line = formatStatusLine(state, { lang, width, elapsedMs: Math.max(0, now() - startedAt) });
+    const consumer = state.consumer ?? (describeActivities(listAwaited(), lang) || null);
+    const line = formatStatusLine(
+      { ...state, consumer },
+      { lang, width, elapsedMs: Math.max(0, now() - startedAt) },
+    );
     if (line === shown || pauses > 0) return;
     out(`${eraseLine}${line}`);
     shown = line;

@@ -8,13 +8,13 @@ import { listFileNames } from "../options/suggested-file.ts";
 import { detectProgramName, detectSudoCall } from "./called-name.ts";
 import type { Io } from "./io.ts";
 import { mayBeTerminal } from "./output.ts";
-import type { TerminalSession } from "./session.ts";
+import { openSession } from "./session.ts";
 
 /**
  * Creates the `Io` of this process. It uses getters, because accessing process.stdin or process.stdout loads Node's terminal and
  * network modules, which most commands do not need.
  */
-export function terminal(lang: Language, words: readonly string[], session: TerminalSession): Io {
+export function terminal(lang: Language, words: readonly string[], session = openSession()): Io {
   const { env } = process;
   const isDevice = mayBeTerminal(1);
   const err = (text: string): void => session.write("err", text);

@@ -32,7 +32,11 @@ export function remoteColdCopy({ host, stateDirectory }: RemoteColdCopyOptions):
     signal?.throwIfAborted();
     const place = toRemoteRunDirectory(stateDirectory, directory);
     const values = assign({ data: dataDirectory, state: stateDirectory, folder: place, new: `${place}.new` });
-    const { stdout } = await host.sh(`${values}\n${minifyShell(coldCopy)}`, { timeoutMs: copyMs, signal });
+    const { stdout } = await host.sh(`${values}\n${minifyShell(coldCopy)}`, {
+      label: "copy-etcd-data",
+      timeoutMs: copyMs,
+      signal,
+    });
     const lines = Buffer.from(stdout).toString("utf8").trim().split("\n");
     const last = lines.at(-1) ?? "";
     const refuse = (reason: Reason): AppError => new AppError("snapshot-failed", { step: directory, reason });
@@ -58,7 +62,11 @@ export function remoteSize(host: Host): NonNullable<EtcdMember["size"]> {
   return async (dataDirectory, signal) => {
     const sizeScript = `cd ${quote(dataDirectory)}/member 2>/dev/null || exit 0
 for file in snap/db snap/*.snap wal/*.wal; do [ ! -f "$file" ] || stat -L -c '%s %n' "$file"; done`;
-    const { stdout } = await host.sh(sizeScript, { timeoutMs: listTimeoutMs, signal });
+    const { stdout } = await host.sh(sizeScript, {
+      label: "measure-etcd-data",
+      timeoutMs: listTimeoutMs,
+      signal,
+    });
     const files = Buffer.from(stdout)
       .toString("utf8")
       .split("\n")
@@ -86,7 +94,7 @@ export function remoteCopyReader({
   return async (directory, sha256, signal) => {
     const place = toRemoteRunDirectory(stateDirectory, directory);
     const list = `${assign({ folder: place })}\n${minifyShell(coldList)}`;
-    const { code, stdout } = await host.sh(list, { timeoutMs: copyMs, signal });
+    const { code, stdout } = await host.sh(list, { label: "list-etcd-data", timeoutMs: copyMs, signal });
     const lines = Buffer.from(stdout).toString("utf8").split("\n").slice(0, -1);
     const files = code === 0 ? lines.map(fileIn) : [];
     const found = savedOf(files).sha256;
@@ -112,7 +120,7 @@ async function* pieces(
   for (let at = 0; at * pieceBytes < bytes; at++) {
     signal?.throwIfAborted();
     const read = `dd if=${quote(path)} bs=${pieceBytes} skip=${at} count=1 2>/dev/null | base64`;
-    const { stdout } = await host.sh(read, { timeoutMs: pieceMs, signal });
+    const { stdout } = await host.sh(read, { label: "read-etcd-data", timeoutMs: pieceMs, signal });
     const piece = Buffer.from(Buffer.from(stdout).toString("latin1"), "base64");
     if (piece.length === 0)
       throw new AppError("command-failed", { command: "dd", reason: makeReason("output-truncated") });
@@ -149,7 +157,10 @@ function savedOf(files: readonly CopiedFile[]): Omit<SavedEtcdData, "hasV2Data">
 
 async function hasV2Keys(host: Host, path: string, bytes: number): Promise<boolean> {
   if (bytes > snapshotLimitBytes) return false;
-  const { code, stdout } = await host.sh(`base64 <${quote(path)}`, { timeoutMs: listTimeoutMs });
+  const { code, stdout } = await host.sh(`base64 <${quote(path)}`, {
+    label: "read-etcd-data",
+    timeoutMs: listTimeoutMs,
+  });
   if (code !== 0) return false;
   return detectV2Keys(Buffer.from(Buffer.from(stdout).toString("latin1"), "base64")) === "present";
 }

@@ -32,7 +32,9 @@ export function remoteFileRanges(host: Host): ReadFileRange {
   return async (path, offset, length) => {
     const lead = offset % blockBytes;
     const blocks = `bs=${blockBytes} skip=${(offset - lead) / blockBytes} count=${Math.ceil((lead + length) / blockBytes)}`;
-    const { code, stdout } = await host.sh(`[ -f ${quote(path)} ] && dd if=${quote(path)} ${blocks}\n`);
+    const { code, stdout } = await host.sh(`[ -f ${quote(path)} ] && dd if=${quote(path)} ${blocks}\n`, {
+      label: `dd ${path}`,
+    });
     return code === 0 ? stdout.subarray(lead, lead + length) : null;
   };
 }

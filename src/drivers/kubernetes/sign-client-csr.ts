@@ -42,6 +42,7 @@ export async function signClientCsr(
   };
   await client.replace(`${path}/approval`, withCondition(created, approval), { signal });
   const { last } = await poll(async () => parseCsr((await client.get(path, { signal })) ?? {}).status, {
+    waitingFor: { kind: "signature", subject: name },
     timer: systemTimer,
     signal,
     timeoutMs: signingMs,

@@ -7,8 +7,9 @@ import type { SecureContext } from "node:tls";
 import { parseRequestedCaNames } from "../../core/checks/key-rotation/probe-handshake.ts";
 import type { ListenerResponse } from "../../core/checks/key-rotation/probe-results.ts";
 import type { CertificateTest } from "../../core/checks/key-rotation/probe-targets.ts";
-import type { Endpoint } from "../../core/model/cluster/live.ts";
+import { type Endpoint, hostPort } from "../../core/model/cluster/live.ts";
 import { foreignText } from "../../core/model/reason.ts";
+import { track } from "../system/activities.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
 import { type Dial, tlsOver } from "./dial.ts";
@@ -42,8 +43,10 @@ export async function requestWithCertificate(
     const signal = AbortSignal.any([deadline, ...(caller ? [caller] : [])]);
     try {
       const connection = await buildConnectionOptions(endpoint, { dial, tls, signal });
-      const response = await sendHttpRequest(
-        request({ host, port, path, headers, signal, ...tls, ...connection }),
+      const response = await track(
+        { kind: "probe", node: dial?.node, subject: hostPort(endpoint) + path },
+        () => sendHttpRequest(request({ host, port, path, headers, signal, ...tls, ...connection })),
+        ({ status }) => String(status),
       );
       return { form: "http", ...response };
     } catch (error) {
@@ -84,7 +87,9 @@ export async function readRequestedCaNames(
   stream.once("close", () => tap.push(null));
   const socket = tlsOver(tap, { ...anyCertificate, maxVersion: "TLSv1.2" });
   // etcd ends the handshake with an alert, after it has sent the names.
-  await once(socket, "secureConnect", { signal }).catch(() => {});
+  await track({ kind: "probe", node: dial?.node, subject: `TLS ${hostPort({ host, port })}` }, () =>
+    once(socket, "secureConnect", { signal }),
+  ).catch(() => {});
   socket.destroy();
   stream.destroy();
   return parseRequestedCaNames(Buffer.concat(received));

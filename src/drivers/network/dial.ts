@@ -12,14 +12,18 @@ import type { Host, StreamTarget } from "../system/host.ts";
  * Opens a stream to a TCP address or Unix socket. Rejects with `endpoint-unreachable`, an SSH connection error, or the abort
  * signal's reason.
  */
-export type Dial = (target: StreamTarget, signal: AbortSignal) => Promise<Duplex>;
+export interface Dial {
+  (target: StreamTarget, signal: AbortSignal): Promise<Duplex>;
+  /** The node from which the connections are made, for messages. */
+  readonly node?: string;
+}
 
 /**
  * Returns a function that opens connections from a remote host, through its SSH connection. If its abort signal fires, the
  * function rejects immediately, even during the SSH login, and closes any stream that opens later.
  */
 export function dialThrough(host: Host): Dial {
-  return (target, signal) =>
+  const dial: Dial = (target, signal) =>
     new Promise((resolve, reject) => {
       const stop = (): void => reject(signal.reason as Error);
       if (signal.aborted) {
@@ -32,6 +36,7 @@ export function dialThrough(host: Host): Dial {
         .then((stream) => (signal.aborted ? void stream.destroy() : resolve(stream)), reject)
         .finally(() => signal.removeEventListener("abort", stop));
     });
+  return Object.assign(dial, { node: host.name });
 }
 
 /**

@@ -2,6 +2,7 @@
 import { constants } from "node:http2";
 import { AppError } from "../../core/model/errors.ts";
 import { type Reason, foreignText, makeReason } from "../../core/model/reason.ts";
+import { startActivity, toFailureOutcome } from "../system/activities.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
 import { type CallTimer, startCallTimer } from "./call-timer.ts";
 import type { Dial } from "./dial.ts";
@@ -100,11 +101,21 @@ class Connection implements GrpcConnection {
       this.#failed(method, grpcStatus.deadlineExceeded, makeReason("timed-out")),
     );
     const either = AbortSignal.any([timer.signal, this.#closing.signal, ...(signal ? [signal] : [])]);
+    const end = startActivity({
+      kind: "request",
+      node: this.#options.dial?.node,
+      subject: this.endpoint + method,
+    });
+    let outcome = "done";
     try {
       either.throwIfAborted();
       const session = await this.#connected(either, timer);
       yield* this.#answers(session, { method, request, signal: either, deadlineMs }, timer);
+    } catch (error) {
+      outcome = toFailureOutcome(error);
+      throw error;
     } finally {
+      end(outcome);
       timer.stop();
     }
   }

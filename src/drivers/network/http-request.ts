@@ -2,10 +2,17 @@
 import { request, type IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { AppError } from "../../core/model/errors.ts";
+import { track } from "../system/activities.ts";
 import { TimeoutError } from "../system/timeout-error.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
 import type { Dial } from "./dial.ts";
-import { formatAuthorityHeader, connectSocket, type GrpcTarget, unreachable } from "./grpc-connect.ts";
+import {
+  formatAuthorityHeader,
+  connectSocket,
+  formatGrpcEndpoint,
+  type GrpcTarget,
+  unreachable,
+} from "./grpc-connect.ts";
 import { readLimitedBody } from "./read-body.ts";
 
 export interface HttpRequest {
@@ -27,7 +34,16 @@ export interface HttpResponse {
 const defaultLimitBytes = 2 ** 20;
 
 /** Sends a request, without following redirects. @throws AppError `endpoint-unreachable`; the signal's reason if aborted */
-export async function requestHttp(target: GrpcTarget, options: HttpRequest): Promise<HttpResponse> {
+export function requestHttp(target: GrpcTarget, options: HttpRequest): Promise<HttpResponse> {
+  const subject = `${options.method} ${formatGrpcEndpoint(target)}${options.path.replace(/\?.*/s, "")}`;
+  return track(
+    { kind: "request", node: options.dial?.node, subject },
+    () => send(target, options),
+    ({ status }) => String(status),
+  );
+}
+
+async function send(target: GrpcTarget, options: HttpRequest): Promise<HttpResponse> {
   const deadline = timeoutSignal(options.deadlineMs);
   const signal = AbortSignal.any([deadline, ...(options.signal ? [options.signal] : [])]);
   try {

@@ -19,7 +19,7 @@ const absentFaults: ReadonlySet<EndpointFault> = new Set(["refused", "no-route",
 
 export function openNodeNetwork(host: Host): NodeNetwork {
   const execute = (lines: readonly string[]): Promise<ShellResult> =>
-    host.sh(["set -e", "PATH=$PATH:/usr/sbin:/sbin", ...lines].join("\n"));
+    host.sh(["set -e", "PATH=$PATH:/usr/sbin:/sbin", ...lines].join("\n"), { label: "node-network" });
   const forEachRule = async (
     redirects: readonly Redirect[],
     line: (nat: string, rule: string) => string,

@@ -4,6 +4,7 @@ import { request as requestTls } from "node:https";
 import type { Socket } from "node:net";
 import { networkInterfaces } from "node:os";
 import { isLoopbackAddress } from "../../core/formats/hosts.ts";
+import { track } from "../system/activities.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
 
@@ -26,7 +27,7 @@ export async function fetchPeerTime(server: string): Promise<PeerTime | null> {
   if (url === null) return null;
   const from = Date.now();
   const since = performance.now();
-  const date = await dateOf(url);
+  const date = await track({ kind: "probe", subject: `${url.origin}/version` }, () => dateOf(url));
   const at = Date.parse(date ?? "");
   if (Number.isNaN(at)) return null;
   return { endpoint: url.origin, at, askedAt: from + (performance.now() - since) / 2 };

@@ -15,7 +15,7 @@ import {
   type SecureContext,
   type TLSSocket,
 } from "node:tls";
-import type { Endpoint, ServedFacts } from "../../core/model/cluster/live.ts";
+import { type Endpoint, hostPort, type ServedFacts } from "../../core/model/cluster/live.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { type Failure, bad, unknown } from "../../core/model/observation.ts";
 import { makeReason } from "../../core/model/reason.ts";
@@ -23,6 +23,7 @@ import { type Certificate, parseCertificate } from "../../core/pki/certificate.t
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { formatName, parseName } from "../../core/pki/names.ts";
 import type { Probes } from "../../engine/ports/live.ts";
+import { track } from "../system/activities.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
 import { type Dial, tlsOver } from "./dial.ts";
@@ -61,9 +62,18 @@ export function openProbes({
 }: ProbesOptions = {}): Probes {
   const transport = { deadlineMs, dial };
   return {
-    served: (endpoint, signal) => served(endpoint, transport, signal),
+    served: (endpoint, signal) =>
+      track(
+        { kind: "probe", node: dial?.node, subject: `TLS ${hostPort(endpoint)}` },
+        () => served(endpoint, transport, signal),
+        ({ state }) => state,
+      ),
     checkHealth: (endpoint, path, signal) =>
-      findHealthProblem({ endpoint, path, clients }, transport, signal),
+      track(
+        { kind: "probe", node: dial?.node, subject: hostPort(endpoint) + path },
+        () => findHealthProblem({ endpoint, path, clients }, transport, signal),
+        (problem) => (problem === null ? "healthy" : "failed"),
+      ),
   };
 }
 

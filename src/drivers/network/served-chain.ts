@@ -1,8 +1,9 @@
 // Fetches the certificate chain that a listener presents. Performs a TLS handshake and sends no request.
 import { isIP } from "node:net";
 import { connect } from "node:tls";
-import type { Endpoint } from "../../core/model/cluster/live.ts";
+import { type Endpoint, hostPort } from "../../core/model/cluster/live.ts";
 import { AppError } from "../../core/model/errors.ts";
+import { track } from "../system/activities.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
 import { TimeoutError } from "../system/timeout-error.ts";
 import { unreachable } from "./grpc-connect.ts";
@@ -28,7 +29,9 @@ export async function fetchServedChain(
   });
   const timer = setTimeout(() => socket.destroy(new TimeoutError()), deadlineMs);
   try {
-    return await readPresentedChain(socket);
+    return await track({ kind: "probe", subject: `TLS ${hostPort({ host, port })}` }, () =>
+      readPresentedChain(socket),
+    );
   } catch (error) {
     const { code, params } = unreachable({ kind: "tls", host, port }, error);
     const isPlain = /^ERR_SSL_(WRONG_VERSION|PACKET)/.test((error as NodeJS.ErrnoException).code ?? "");

@@ -40,7 +40,7 @@ async function named(
   { command, options }: { readonly command: string; readonly options: ShellOptions },
 ): Promise<ShellResult> {
   try {
-    return await host.sh(script, options);
+    return await host.sh(script, { ...options, label: command });
   } catch (error) {
     if (!isAppError(error, "command-failed")) throw error;
     throw new AppError("command-failed", { ...error.params, command }, { cause: error });

@@ -143,6 +143,7 @@ async function runScript(place: ManifestLocation, call: string, input?: Uint8Arr
   const { code, stdout, stderr } = await place.host.sh(
     `${values}\n${minifyShell(common, manifestPlace)}${call}\n`,
     {
+      label: "move-manifest",
       timeoutMs: scriptTimeoutMs,
       ...(input && { input }),
     },

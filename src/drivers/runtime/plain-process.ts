@@ -183,7 +183,11 @@ interface OldRecord {
 
 async function toResponse(host: Host, values: string, call: string, input?: Uint8Array): Promise<string> {
   const script = `${values}\n${minifyShell(common, functions)}${call}\n`;
-  const { stdout } = await host.sh(script, { timeoutMs: scriptTimeoutMs, ...(input && { input }) });
+  const { stdout } = await host.sh(script, {
+    label: "control-process",
+    timeoutMs: scriptTimeoutMs,
+    ...(input && { input }),
+  });
   return Buffer.from(stdout).toString("utf8").trim();
 }
 

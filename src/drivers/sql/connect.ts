@@ -4,6 +4,7 @@ import { hostPort } from "../../core/model/cluster/live.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import { type Reason, foreignText, joinReasons, makeReason, noReason } from "../../core/model/reason.ts";
 import { dialFailure } from "../network/dial.ts";
+import { track } from "../system/activities.ts";
 import { type ConnectOptions, type Database, SqlError, textOfFirstValue } from "./database.ts";
 
 export interface DatabaseServer extends Pick<ConnectOptions, "target" | "allowsPublicKeyRetrieval"> {
@@ -28,11 +29,11 @@ export interface DatabaseRequest extends Pick<
  */
 export async function connectDatabase(request: DatabaseRequest): Promise<Database> {
   const [first, second] = request.servers;
-  if (first !== undefined && second === undefined) return connectServer(request, first);
+  if (first !== undefined && second === undefined) return connectTracked(request, first);
   const failures: Reason[] = [];
   for (const server of request.servers) {
     try {
-      return await requireWritable(await connectServer(request, server));
+      return await requireWritable(await connectTracked(request, server));
     } catch (error) {
       if (error instanceof SqlError && error.fault === "no-table") throw error;
       const { target } = server;
@@ -63,6 +64,22 @@ async function requireWritable(database: Database): Promise<Database> {
     database.close();
     throw error;
   }
+}
+
+/** Reports the login and each statement as an activity. Only the first keyword of a statement is shown. */
+async function connectTracked(request: DatabaseRequest, server: DatabaseServer): Promise<Database> {
+  const address = server.target.kind === "tcp" ? hostPort(server.target) : server.target.path;
+  const call = <T>(verb: string, work: () => Promise<T>): Promise<T> =>
+    track({ kind: "sql", node: request.dial.node, subject: `${verb} ${address}` }, work);
+  const database = await call("connect", () => connectServer(request, server));
+  return {
+    dialect: database.dialect,
+    run: (...parts) =>
+      call(typeof parts[0] === "string" ? parts[0].trim().replace(/\W.*/s, "") : "", () =>
+        database.run(...parts),
+      ),
+    close: () => database.close(),
+  };
 }
 
 async function connectServer(

@@ -4,6 +4,7 @@
 import { join } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { readSecretSetting } from "../files/secret-file.ts";
+import { track } from "../system/activities.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
 import type { Host } from "../system/host.ts";
 import { findUserSession } from "../system/user-session.ts";
@@ -110,13 +111,15 @@ export function openSshHost(options: OpenSshHostOptions): SshHost {
     const place = { ...destination, controlPath: join(directory.sockets, "m") };
     try {
       const common = { ssh, place, directory: directory.sockets };
-      const master = await startMaster({
-        ...common,
-        directory: directory.path,
-        markerToken: generateMarkerToken(),
-        password: login,
-        timeoutMs,
-      });
+      const master = await track({ kind: "ssh-login", node: name }, () =>
+        startMaster({
+          ...common,
+          directory: directory.path,
+          markerToken: generateMarkerToken(),
+          password: login,
+          timeoutMs,
+        }),
+      );
       return { directory, place, master, forwards: openForwards({ ...common, master }) };
     } catch (error) {
       directory.remove();
@@ -130,7 +133,8 @@ export function openSshHost(options: OpenSshHostOptions): SshHost {
     const failure = refusal ?? failedLogin;
     failedLogin = null;
     if (failure) throw failure;
-    const known = await current?.catch(() => null);
+    // Callers share the failure of a login. Another attempt would double the wait, and repeat a rejected password.
+    const known = await current;
     if (known?.master.isAlive()) return known;
     if (known) await disconnect(known);
     current ??= dial();
@@ -165,7 +169,9 @@ export function openSshHost(options: OpenSshHostOptions): SshHost {
     const start = (code: string) => startSsh(ssh, shellArguments(place, code));
     last = master;
     const sudo = reach.sudo ? { password: sudoPassword } : null;
-    return openFrameShell({ markerToken: generateMarkerToken(), start, timeoutMs: withinMs, sudo });
+    return track({ kind: "ssh-login", node: name, subject: sudo ? "sudo sh" : "sh" }, () =>
+      openFrameShell({ markerToken: generateMarkerToken(), start, timeoutMs: withinMs, sudo }),
+    );
   }
 
   /** Adds the ssh arguments from the cluster file to an error, so that the suggested manual command connects in the same way. */

@@ -1,8 +1,10 @@
 // Implements `Host` on a pool of shells. Applies the default limits and turns frame outcomes into errors (`Host` contract, 3 to
 // 6).
 import type { Duplex } from "node:stream";
+import { hostPort } from "../../core/model/cluster/live.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
+import { track } from "../system/activities.ts";
 import type { Host, ShellOptions, ShellResult, StreamTarget } from "../system/host.ts";
 import type { PoolOutcome, ShellPool } from "./shell-pool.ts";
 
@@ -30,7 +32,11 @@ export function createPooledHost(name: string, pool: ShellPool, rest: HostTransp
     const { input = new Uint8Array(), signal } = options;
     const timeoutMs = options.timeoutMs ?? defaultTimeoutMs;
     const limitBytes = options.limitBytes ?? defaultLimitBytes;
-    const end = await pool.run(script, { input, timeoutMs, limitBytes, signal });
+    const end = await track(
+      { kind: "shell", node: name, subject: options.label },
+      () => pool.run(script, { input, timeoutMs, limitBytes, signal }),
+      (outcome) => (outcome.kind === "done" ? `exit ${outcome.result.code}` : outcome.kind),
+    );
     if (end.kind === "done") return end.result;
     if (end.kind === "aborted" && end.isTerminated) throw signal?.reason;
     throw failure(end, { timeoutMs, limitBytes });
@@ -63,7 +69,8 @@ export function createPooledHost(name: string, pool: ShellPool, rest: HostTransp
   async function connect(target: StreamTarget, signal?: AbortSignal): Promise<Duplex> {
     refuseClosed();
     signal?.throwIfAborted();
-    const stream = await rest.connect(target, signal);
+    const subject = target.kind === "unix" ? target.path : hostPort(target);
+    const stream = await track({ kind: "connect", node: name, subject }, () => rest.connect(target, signal));
     streams.add(stream);
     stream.once("close", () => streams.delete(stream));
     return stream;

@@ -16,6 +16,7 @@ export async function checkRemoteLiveness(host: Host, actor: Actor): Promise<Pro
   // Validate the pid: it comes from a file that another process wrote, and is inserted into a script.
   if (!Number.isSafeInteger(actor.pid) || actor.pid < 1) return "unknown";
   const [kind, ...fields] = await openScriptQueue(host, minifyShell(answers, processLife)).run({
+    label: "process-life",
     text: `life ${actor.pid}`,
   });
   const [name = "", boot = "", gone = "", stat = ""] = fields.map(decodeScriptField);

@@ -3,6 +3,7 @@
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { AppError } from "../../core/model/errors.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
+import { sendSignal } from "../system/processes.ts";
 import { spawnAs, type UserSession } from "../system/user-session.ts";
 
 export interface SshProgram {
@@ -30,6 +31,14 @@ export function startSsh(
   return spawn(program, args, { stdio: "pipe", detached: true, env: { ...quietEnvironment(), ...env } });
 }
 
+/** Kills ssh with its proxy command, and closes its pipes, which another process could keep open forever. */
+export function killSsh(child: ChildProcessWithoutNullStreams): void {
+  // Once ssh has exited, its ID may belong to another process.
+  const isRunning = child.exitCode === null && child.signalCode === null;
+  if (isRunning && child.pid !== undefined) sendSignal(-child.pid, "SIGKILL");
+  for (const stream of [child.stdin, child.stdout, child.stderr]) stream.destroy();
+}
+
 const limitBytes = 65_536;
 
 export interface SshResult {
@@ -47,7 +56,7 @@ export function runSshCommand(
   return new Promise((resolve, reject) => {
     const child = startSsh(ssh, args, env);
     let [stdout, stderr] = ["", ""];
-    const timer = setTimeout(() => child.kill("SIGKILL"), getDeadlineMs("sshConnect"));
+    const timer = setTimeout(() => killSsh(child), getDeadlineMs("sshConnect"));
     child.stdin.on("error", () => undefined);
     child.stdin.end();
     child.stdout.on("data", (chunk: Buffer) => (stdout = (stdout + chunk.toString()).slice(0, limitBytes)));

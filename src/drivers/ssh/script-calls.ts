@@ -61,8 +61,9 @@ export async function callScriptChain(
   }
 }
 
-function taskOf({ call, args = [], values, input, answerBytes, ahead, alike }: ScriptCall): Task {
+function taskOf({ call, object, args = [], values, input, answerBytes, ahead, alike }: ScriptCall): Task {
   return {
+    label: `${call} ${object}`,
     text: `${assign(values)}\n${[call, ...args.map(quote)].join(" ")}`,
     ...(input && { input }),
     ...(answerBytes !== undefined && { answerBytes }),

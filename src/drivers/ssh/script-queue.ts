@@ -5,6 +5,8 @@ import { assign, quote } from "../system/quote.ts";
 import { parseScriptResponses, type ScriptResponse } from "./parse-responses.ts";
 
 export interface Task {
+  /** See `ShellOptions.label`. */
+  readonly label?: string;
   /** Assignments and one call of a function in the prelude. */
   readonly text: string;
   /** The task's standard input. Default: empty. */
@@ -104,7 +106,8 @@ async function runBatch(host: Host, prelude: string, batch: readonly QueuedChain
     const input = Buffer.concat(inputs);
     const text = aheadOf(tasks) + scriptOf(batch.map((one) => one.tasks));
     const scriptTimeoutMs = timeoutMs + tasks.length * taskMs;
-    const result = await host.sh(prelude + text, { input, limitBytes, timeoutMs: scriptTimeoutMs });
+    const label = `${tasks[0]?.label ?? "sh"}${tasks.length > 1 ? ` +${tasks.length - 1}` : ""}`;
+    const result = await host.sh(prelude + text, { label, input, limitBytes, timeoutMs: scriptTimeoutMs });
     const responses = parseScriptResponses(result.stdout);
     const retries: QueuedChain[] = [];
     let first = 0;

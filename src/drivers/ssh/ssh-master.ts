@@ -7,7 +7,7 @@ import { singleQuote } from "../../core/model/single-quote.ts";
 import { sendSignal } from "../system/processes.ts";
 import { writeAskpass } from "./askpass-script.ts";
 import { awaitWithTimeout } from "./await-with-timeout.ts";
-import { runSshCommand, sshMissingError, startSsh, type SshProgram } from "./run-ssh.ts";
+import { killSsh, runSshCommand, sshMissingError, startSsh, type SshProgram } from "./run-ssh.ts";
 import { controlArguments, masterArguments, type SshConnectionConfig } from "./ssh-arguments.ts";
 import { requestExit } from "./ssh-control.ts";
 import { toLoginError } from "./ssh-errors.ts";
@@ -47,7 +47,7 @@ export async function startMaster(options: MasterOptions): Promise<SshMaster> {
   const failed =
     askpass && password ? response({ child, log, askpass, password }) : new Promise<never>(() => undefined);
   const code = await Promise.race([waitForExit(options, child), failed]).catch((error: unknown) => {
-    child.kill("SIGKILL");
+    killSsh(child);
     throw error;
   });
   child.stdin.destroy();
@@ -55,6 +55,7 @@ export async function startMaster(options: MasterOptions): Promise<SshMaster> {
   if (code !== 0) {
     // A proxy can keep the stream open briefly after ssh exits.
     await awaitWithTimeout(log.ended, stopMs, undefined);
+    child.stderr.destroy();
     // setpriv reports a missing program like a shell.
     if (code === 127) throw sshMissingError(ssh, undefined);
     throw toLoginError(ssh.host, log);

@@ -52,6 +52,9 @@ const defaultsMs = {
   backendCall: 8000,
   allBackendCalls: 20_000,
   allPodProbes: 30_000,
+
+  /** The silence after which a command prints what it is waiting for. */
+  waitNotice: 5000,
 } as const;
 
 export type DeadlineName = keyof typeof defaultsMs;

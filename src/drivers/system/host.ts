@@ -2,6 +2,8 @@
 import type { Duplex } from "node:stream";
 
 export interface ShellOptions {
+  /** Names the script and its object in the debug log and in notices about a long wait. */
+  readonly label?: string;
   /** Standard input of the script; default empty. Secrets go here, never into the script. */
   readonly input?: Uint8Array;
   /** Timeout of the script. Default 30 s. */

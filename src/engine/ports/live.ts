@@ -1,5 +1,6 @@
 // The engine's interfaces to a running node: its processes, served certificates, etcd member and API server. Runs that only change
 // files do not use them.
+import type { Activity } from "../../core/model/activity.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import type { Availability } from "../../core/model/cluster/availability.ts";
 import type { Endpoint, ServedFacts } from "../../core/model/cluster/live.ts";
@@ -49,6 +50,8 @@ export interface Timer {
   elapsedMs(): number;
   /** Resolves after `ms`, or as soon as `signal` is aborted. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
+  /** Shows the operator what is awaited, until the returned function is called. Absent if the time is simulated. */
+  startActivity?(activity: Activity): (outcome: string) => void;
 }
 
 /**

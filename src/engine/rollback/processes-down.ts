@@ -71,6 +71,7 @@ async function awaitProcessHealth(
     const { last: failure } = await poll(
       () => checkProcessHealth(context, probePorts, { consumer, check, access }),
       {
+        waitingFor: { kind: "healthy", node, subject: consumer },
         ...healthPolling(live, isExpected ? 0 : maxWaitMs),
         // The rollback has finished, so a signal only shortens this wait.
         until: (found) => found === null || context.signal?.aborted === true,

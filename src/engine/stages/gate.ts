@@ -61,6 +61,7 @@ export async function awaitPublishedCa(
   const ca = sources.authorities.find(({ name }) => name === clusterCaName);
   if (ca?.replaces === undefined || stage.rule.workloads === null) return;
   await poll(() => countLate(api, { authorities: [ca], leaves: [] }), {
+    waitingFor: { kind: "api-object", subject: "kube-root-ca.crt" },
     timer: apisOf(context).timer,
     signal: context.signal,
     timeoutMs: stage.gate.timeoutSeconds * 1000,

@@ -4,7 +4,7 @@ import type { ApiPlace } from "../../core/model/plan/stage.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import type { ClusterApi } from "../ports/cluster-api.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
-import { type PollDuration, poll } from "../ports/poll.ts";
+import { createActivitySlot, type PollDuration, poll } from "../ports/poll.ts";
 import { isApiError } from "./gate.ts";
 
 export interface ApiPollOptions<T> {
@@ -18,6 +18,8 @@ export interface ApiPollOptions<T> {
   readonly api?: ClusterApi;
   /** By default, every result is accepted. */
   readonly until?: (value: T) => boolean;
+  /** Names the object that a rejected result waits for. */
+  readonly nameObject?: (value: T) => string | undefined;
 }
 
 export type ApiOutcome<T> = { readonly value: T } | { readonly error: AppError };
@@ -33,26 +35,40 @@ export async function pollApi<T>(
     signal,
   }: { readonly ports: Pick<EnginePorts, "apis">; readonly signal: AbortSignal | undefined },
   action: (api: ClusterApi) => Promise<T>,
-  { id, place, gate, intervalMs = 1000, api: borrowed, until = () => true }: ApiPollOptions<NoInfer<T>>,
+  {
+    id,
+    place,
+    gate,
+    intervalMs = 1000,
+    api: borrowed,
+    until = () => true,
+    nameObject,
+  }: ApiPollOptions<NoInfer<T>>,
 ): Promise<ApiOutcome<T>> {
   if (apis === undefined)
     return { error: new AppError("step-failed", { step: id, reason: makeReason("files-only") }) };
   signal?.throwIfAborted();
   let api = borrowed;
   let firstFailureMs: number | undefined;
+  // This wait ends with the connection, not with the action, which can take minutes.
+  const showOutage = createActivitySlot(apis.timer);
   const attempt = async (): Promise<ApiOutcome<T>> => {
     try {
       api ??= await apis.connect(place, gate.path, signal);
+      showOutage(undefined);
       return { value: await action(api) };
     } catch (error) {
       if (!isAppError(error) || (api !== undefined && !isApiError(error))) throw error;
       api?.close();
       api = undefined;
+      showOutage({ kind: "api-server" });
       return { error };
     }
   };
   try {
     const { last } = await poll(attempt, {
+      waitingFor: (outcome) =>
+        "error" in outcome ? undefined : { kind: "api-object", subject: nameObject?.(outcome.value) },
       timer: apis.timer,
       signal,
       intervalMs,
@@ -61,6 +77,7 @@ export async function pollApi<T>(
     });
     return last;
   } finally {
+    showOutage(undefined);
     if (api !== borrowed) api?.close();
   }
 }

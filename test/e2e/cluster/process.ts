@@ -47,7 +47,8 @@ export function startCommand(argv: readonly string[], options: CommandOptions = 
     child.once("error", reject);
     child.once("close", (code) => {
       recordTranscript(argv, out + err);
-      resolve({ code: code ?? -1, out, err });
+      // Notices about long waits depend on timing.
+      resolve({ code: code ?? -1, out, err: err.replaceAll(/^\[wait\] .*\n/gm, "") });
     });
   });
   return {

@@ -117,6 +117,7 @@ async function awaitTarget(request: GateRequest, target: Target): Promise<readon
       return toListenerProbes(listener, state, outcomes);
     },
     {
+      waitingFor: { kind: "keys-loaded", node: process.node, subject: process.consumer },
       timer,
       signal: request.signal,
       timeoutMs,

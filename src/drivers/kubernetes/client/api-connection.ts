@@ -1,11 +1,13 @@
 // Sends requests to an API server, with timeouts and retries, and converts error responses to AppErrors.
 import type { IncomingMessage } from "node:http";
+import { hostPort } from "../../../core/model/cluster/live.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { foreignText } from "../../../core/model/reason.ts";
 import { poll } from "../../../engine/ports/poll.ts";
 import { startCallTimer } from "../../network/call-timer.ts";
 import { unreachable } from "../../network/grpc-connect.ts";
 import { readLimitedBody } from "../../network/read-body.ts";
+import { track } from "../../system/activities.ts";
 import { getDeadlineMs } from "../../system/deadlines.ts";
 import { systemTimer } from "../../system/system-timer.ts";
 import { TimeoutError } from "../../system/timeout-error.ts";
@@ -67,13 +69,26 @@ export function connectApi(transport: ApiTransport, clientDetails: ApiClientDeta
     const body = await readLimitedBody(response, refusalLimitBytes);
     return refusal(request, { status: response.statusCode ?? 0, body: body ?? Buffer.alloc(0) });
   };
+  const call = <T extends ApiResponse | IncomingMessage | Upgraded>(
+    { verb, path }: ApiRequest,
+    options: KubeRequestOptions,
+    work: (attempt: Attempt) => Promise<T>,
+  ): Promise<T> => {
+    // The server's URL may contain a password, and a query may contain the arguments of a command.
+    const subject = `${verb} ${hostPort(transport.target)}${path.replace(/\?.*/s, "")}`;
+    return track(
+      { kind: "api", node: transport.node, subject },
+      () => withTimeout(transport, options, work),
+      (response) => ("status" in response ? String(response.status) : "streaming"),
+    );
+  };
   return {
     server,
     presented: () => transport.presented(),
     respondedAt: () => transport.respondedAt(),
     refusal,
     request: (request, { limitBytes = defaultLimitBytes, ...requestOptions } = {}) =>
-      withTimeout(transport, requestOptions, async (attempt) => {
+      call(request, requestOptions, async (attempt) => {
         const response = plain(await sendWithRetries(transport, request, attempt));
         const body = await readDecodedBody(response, limitBytes);
         if (body !== null) return { status: response.statusCode ?? 0, body };
@@ -85,13 +100,13 @@ export function connectApi(transport: ApiTransport, clientDetails: ApiClientDeta
         });
       }),
     stream: (request, requestOptions) =>
-      withTimeout(transport, requestOptions, async (attempt) => {
+      call(request, requestOptions, async (attempt) => {
         const response = plain(await sendWithRetries(transport, request, attempt));
         if (response.statusCode !== 200) throw await refused(request, response);
         return response;
       }),
     upgrade: (request, requestOptions) =>
-      withTimeout(transport, requestOptions, async (attempt) => {
+      call(request, requestOptions, async (attempt) => {
         const response = await sendWithRetries(transport, request, attempt);
         if (!isUpgraded(response)) throw await refused(request, response);
         return response;

@@ -13,6 +13,7 @@ import {
   stringOrEmpty,
   tryParseJsonBytes,
 } from "../../../core/model/untrusted-json.ts";
+import { track } from "../../system/activities.ts";
 import type { Environment } from "./kube-source.ts";
 import { readPem } from "./kubeconfig-files.ts";
 import type { IssuedCredential } from "./login.ts";
@@ -56,14 +57,16 @@ async function run({ plugin, place, cluster, environment, operator }: PluginOpti
     throw kubeconfigUnusable(place, "plugin-interactive", foreignText(command));
   const spec = { interactive, cluster: plugin.wantsCluster ? await describeCluster(cluster) : undefined };
   const info = JSON.stringify({ apiVersion, kind: "ExecCredential", spec });
-  const result = await runPluginProcess({
-    // A bare name is searched in PATH. A path is relative to the kubeconfig's directory.
-    program: command.includes("/") ? resolve(dirname(place.path), command) : command,
-    args,
-    env: { ...environment, ...plugin.env, KUBERNETES_EXEC_INFO: info },
-    readsInput: interactive,
-    operator,
-  });
+  const result = await track({ kind: "credential-plugin", subject: command }, () =>
+    runPluginProcess({
+      // A bare name is searched in PATH. A path is relative to the kubeconfig's directory.
+      program: command.includes("/") ? resolve(dirname(place.path), command) : command,
+      args,
+      env: { ...environment, ...plugin.env, KUBERNETES_EXEC_INFO: info },
+      readsInput: interactive,
+      operator,
+    }),
+  );
   if ("output" in result) return result.output;
   const cause =
     isSystemCode(result.failure, "ENOENT") && installHint ? foreignText(installHint) : result.failure;

@@ -15,6 +15,7 @@ import {
   tryParseJsonBytes,
 } from "../../../core/model/untrusted-json.ts";
 import { readLimitedBody } from "../../network/read-body.ts";
+import { track } from "../../system/activities.ts";
 import { getDeadlineMs } from "../../system/deadlines.ts";
 import { timeoutSignal } from "../../system/timeout-signal.ts";
 import { agentOver } from "./agent.ts";
@@ -95,23 +96,25 @@ async function send(
   const proxy = proxyFor({ place }, url, environment);
   const agent = agentOver(proxy ? dialThroughProxy(proxy, { environment }) : undefined);
   try {
-    const response = await sendApiRequest(
-      {
-        agent,
-        ca,
-        allowPartialTrustChain: true,
-        host: bareHost(url),
-        port: portOf(url),
-        path: url.pathname + url.search,
-        method: form ? "POST" : "GET",
-        headers: {
-          accept: "application/json",
-          ...(form && { "content-type": "application/x-www-form-urlencoded" }),
-          ...headers,
+    const response = await track({ kind: "request", subject: url.origin + url.pathname }, () =>
+      sendApiRequest(
+        {
+          agent,
+          ca,
+          allowPartialTrustChain: true,
+          host: bareHost(url),
+          port: portOf(url),
+          path: url.pathname + url.search,
+          method: form ? "POST" : "GET",
+          headers: {
+            accept: "application/json",
+            ...(form && { "content-type": "application/x-www-form-urlencoded" }),
+            ...headers,
+          },
+          signal: timeoutSignal(getDeadlineMs("oidc")),
         },
-        signal: timeoutSignal(getDeadlineMs("oidc")),
-      },
-      form && new URLSearchParams(form).toString(),
+        form && new URLSearchParams(form).toString(),
+      ),
     );
     if (isUpgraded(response)) {
       response.socket.destroy();

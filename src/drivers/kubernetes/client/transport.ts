@@ -46,6 +46,8 @@ export interface TlsAndCredentials {
 export interface ApiTransport {
   /** The server's URL, such as `https://10.0.0.1:6443`. */
   readonly server: string;
+  /** The node through which the server is reached. */
+  readonly node?: string | undefined;
   readonly target: { readonly kind: "tls" | "plain"; readonly host: string; readonly port: number };
   /** Loads the current TLS settings and credentials. @throws AppError `kubeconfig-unusable` */
   loadTlsAndCredentials(): Promise<TlsAndCredentials>;
@@ -119,6 +121,7 @@ export function openApiTransport(settings: ApiTransportSettings): ApiTransport {
 
   return {
     server: url.href.replace(/\/$/, ""),
+    node: dial?.node,
     target,
     loadTlsAndCredentials: loadCredentials,
     presented: () => presented,

@@ -4,6 +4,7 @@ import { findUnrestartable } from "../../../core/checks/restart/choose-restart.t
 import type { Pod, PodContainer } from "../../../core/model/cluster/pod.ts";
 import { makeReason, ReasonError } from "../../../core/model/reason.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
+import { sleepFor } from "../../../engine/ports/poll.ts";
 import { podPath, readPod } from "../resources/pods.ts";
 import { isAllowedToStop, restartInTurn } from "./replace-pods.ts";
 import { restartAnnotations, pollWorkload, type WorkloadRestart } from "./workload-restart.ts";
@@ -21,7 +22,7 @@ export async function restartInPlace(restart: WorkloadRestart): Promise<void> {
   // The kubelet's periodic sync can take a minute and a half.
   for (const pod of state.stale)
     await client.patch(podPath(pod), { metadata: { annotations: restartAnnotations(request) } });
-  await timer.sleep(volumeRefreshMs, signal);
+  await sleepFor({ kind: "volumes" }, timer, volumeRefreshMs, signal);
   signal?.throwIfAborted();
   await restartInTurn(restart, {
     begin: async (stale) => readMark(stale, request.markedAt) !== null || isAllowedToStop(restart, stale),

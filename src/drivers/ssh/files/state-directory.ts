@@ -91,6 +91,7 @@ async function callState(state: State, wanted: StateCall): Promise<ScriptRespons
   const makeInner = `make_inner() {\n:\n${innerDirectories(parent)}}\n`;
   const variables = assign({ file: file === "" ? "." : file, parent, ...values });
   const response = await state.queue.run({
+    label: posix.join(state.path, file),
     text: `${makeInner}${before}${variables}\n${call}`,
     ...(input && { input }),
     ...(answerBytes !== undefined && { answerBytes }),

@@ -79,6 +79,7 @@ async function awaitRecovery(
       return null;
     },
     {
+      waitingFor: { kind: "pods", node: nodes.join(", ") },
       timer,
       signal: context.signal,
       // Each pod has its own timeout.

@@ -48,6 +48,7 @@ async function passAll(context: RunContext, steps: readonly GateStep[]): Promise
 async function pass(context: RunContext, step: GateStep): Promise<readonly MemberReading[]> {
   const { timer } = livePortsForStep(context, step);
   const { last: readings, isTimedOut } = await poll(() => readMembers(context), {
+    waitingFor: { kind: "etcd-members" },
     timer,
     signal: context.signal,
     timeoutMs: step.timeoutSeconds * 1000,

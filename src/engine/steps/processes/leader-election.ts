@@ -48,6 +48,7 @@ export async function verifyLeaders(context: RunContext, step: VerifyLiveStep): 
       return { response, leases, late: findLate(leases) };
     },
     {
+      waitingFor: { kind: "leaders", subject: consumers.join(", ") },
       timer,
       signal: context.signal,
       timeoutMs: ({ leases }) =>

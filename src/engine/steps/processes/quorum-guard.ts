@@ -69,6 +69,7 @@ async function until(
   const findBlockers = (readings: readonly MemberReading[]): ReturnType<typeof objectionsTo> =>
     objectionsTo(readings, node).filter((one) => !("node" in one && isLeftDown(context, one.node)));
   const { last, isTimedOut } = await poll(() => readMembers(context), {
+    waitingFor: { kind: "etcd-members" },
     timer,
     signal: context.signal,
     timeoutMs: maxWaitMs,

@@ -90,6 +90,7 @@ async function pass(context: RunContext, step: ReadyStep): Promise<ReadyCount> {
       return { polled, count: countOf(context, step, polled.readiness) };
     },
     {
+      waitingFor: { kind: "kubelets", subject: step.id },
       timer,
       signal: context.signal,
       timeoutMs: step.timeoutSeconds * 1000,

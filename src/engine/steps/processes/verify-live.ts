@@ -74,10 +74,10 @@ async function verifyAll(context: RunContext, steps: readonly VerifyLiveStep[]):
 async function verifyNode(context: RunContext, step: VerifyLiveStep): Promise<readonly ServedFacts[]> {
   checkSignal(context);
   const live = livePortsForStep(context, step);
-  const { last: failure } = await poll(
-    () => checkNode(context, live, step),
-    healthPolling(live, maxWaitMs, context.signal),
-  );
+  const { last: failure } = await poll(() => checkNode(context, live, step), {
+    ...healthPolling(live, maxWaitMs, context.signal),
+    waitingFor: (last) => ({ kind: "healthy", subject: last?.where, ...eventNode(context, step.id) }),
+  });
   checkSignal(context);
   if (failure)
     throw new AppError("live-proof-failed", {

@@ -43,7 +43,14 @@ export async function awaitVolumes(
       if (waiting.length > 0) await api.refreshVolumes(stale);
       return waiting[0];
     },
-    { timer: api.timer, signal, timeoutMs, intervalMs, until: (pod) => pod === undefined },
+    {
+      waitingFor: { kind: "volumes" },
+      timer: api.timer,
+      signal,
+      timeoutMs,
+      intervalMs,
+      until: (pod) => pod === undefined,
+    },
   );
   return last === undefined ? null : makeReason("volume-stale", { node: last.node, name: volume.name });
 }

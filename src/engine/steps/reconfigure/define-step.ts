@@ -49,10 +49,10 @@ export async function awaitCondition(
   step: ReconfigurationStep,
   check: () => Promise<Reason | null>,
 ): Promise<void> {
-  const { last: reason } = await poll(
-    check,
-    healthPolling(livePortsForStep(context, step), 120_000, context.signal),
-  );
+  const { last: reason } = await poll(check, {
+    ...healthPolling(livePortsForStep(context, step), 120_000, context.signal),
+    waitingFor: { kind: "healthy", subject: step.id },
+  });
   if (reason !== null) throw new AppError("step-failed", { step: step.id, reason });
 }
 

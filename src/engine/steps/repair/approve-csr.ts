@@ -83,6 +83,7 @@ async function awaitCertificate(context: RunContext, step: ApproveCsrStep): Prom
   const { last: state } = await poll(
     async () => readCsrState(step, await readObject(context, csrRef(step))),
     {
+      waitingFor: { kind: "signature", subject: step.name },
       timer: currentApi(context).timer,
       signal: context.signal,
       timeoutMs: signingSeconds * 1000,

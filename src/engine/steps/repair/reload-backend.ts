@@ -137,6 +137,7 @@ async function reload(
   const servesOther = (pod: ProbedPod): boolean => pod.served.state === "served" && !isCurrent(pod);
   const awaitCurrent = async (): Promise<readonly ProbedPod[]> => {
     const { last } = await poll(() => api.probePods(address), {
+      waitingFor: { kind: "keys-loaded", subject: step.id },
       timer: api.timer,
       signal: context.signal,
       timeoutMs: reloadSeconds * 1000,

@@ -57,6 +57,7 @@ interface Verdict {
 
 async function verifyBackend(context: RunContext, step: VerifyBackendStep): Promise<void> {
   const { last } = await poll(() => verify(context, step), {
+    waitingFor: { kind: "healthy", subject: step.id },
     timer: currentApi(context).timer,
     signal: context.signal,
     timeoutMs: timeoutSeconds * 1000,

@@ -43,6 +43,7 @@ export async function reconcile(
     api: current,
     intervalMs: (_, progress) => pollMs * Math.min(progress.attempt, 4),
     until: (pending) => pending === null,
+    nameObject: (pending) => pending?.what,
   });
   const pending = "error" in outcome ? { what, reason: toFailureReason(outcome.error) } : outcome.value;
   if (pending !== null) throw new AppError("rotation-refused", { why: "api", ...pending });

@@ -10,6 +10,7 @@ import type {
   ListenerStage,
   RestartWorkloadStep,
 } from "../../../core/model/plan/stage.ts";
+import { sleepFor } from "../../ports/poll.ts";
 import type { RunContext } from "../../run/run-context.ts";
 import type { StagePlanner } from "../../stages/stage-context.ts";
 import { currentApi } from "../api/current-api.ts";
@@ -60,7 +61,12 @@ async function planRestarts(context: KeyContext): Promise<Groups> {
   // A pod that is restarted in place keeps its volumes, so the kubelet must refresh them first.
   if (survey.timeline !== null && due.some(({ workload }) => keepsPods(workload))) {
     const changedAt = Math.max(...listChangeTimes(survey.timeline).map((since) => since ?? 0));
-    await api.timer.sleep(Math.max(0, changedAt + volumeDelayMs - survey.now), context.signal);
+    await sleepFor(
+      { kind: "volumes" },
+      api.timer,
+      Math.max(0, changedAt + volumeDelayMs - survey.now),
+      context.signal,
+    );
   }
   const skippedNodes = policy.ignored.flatMap((name) => /^node\/(.+)/.exec(name)?.[1] ?? []);
   const steps = due.map(({ workload, pods }): RestartWorkloadStep => ({

@@ -10,6 +10,7 @@ import {
 import type { ApiObject, Field, ObjectRef } from "../../../core/model/cluster/api-object.ts";
 import type { RotatedKeyName } from "../../../core/model/plan/key-rotation.ts";
 import { makeReason } from "../../../core/model/reason.ts";
+import { sleepFor } from "../../ports/poll.ts";
 import {
   findPending,
   type KeyContext,
@@ -88,7 +89,7 @@ export async function updateAuthentication(context: KeyContext): Promise<void> {
       behind.map(({ field, ca }) => withTrusted(field, ca)),
     );
     if (pending !== null) return pending;
-    await api.timer.sleep(settleMs, context.signal);
+    await sleepFor({ kind: "api-object", subject: what }, api.timer, settleMs, context.signal);
     if (listBehind(await api.read(authentication)).length === 0) return null;
     return { what, reason: makeReason("removed-ca-returns") };
   });

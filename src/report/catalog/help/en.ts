@@ -117,6 +117,7 @@ export const cliHelpEn = {
     file: "Work on all nodes of a cluster file (see init)",
     profile: "Use this built-in profile or profile file (default: detected)",
     set: "Set a profile parameter, such as pkiDir=/data/pki",
+    debug: "Log each SSH call, probe and API request to standard error",
     lang: "Set the language of messages",
     kubeconfig: "Work on the cluster of this kubeconfig",
     context: "Use this kubeconfig context (default: the current context)",

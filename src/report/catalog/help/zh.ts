@@ -112,6 +112,7 @@ export const cliHelpZh: typeof cliHelpEn = {
     file: "处理集群文件中的所有节点（见 init）",
     profile: "使用指定的内置 profile 或 profile 文件（默认：自动识别）",
     set: "设置 profile 参数，如 pkiDir=/data/pki",
+    debug: "将每次 SSH 调用、探测和 API 请求记录到标准错误",
     lang: "设置消息的语言",
     kubeconfig: "操作此 kubeconfig 指向的集群",
     resumeFirst: "先继续中断的运行",

@@ -8,18 +8,14 @@ import { type Messages, messagesFor } from "../../messages.ts";
 import { createProgress, type Progress, type ProgressLine, type ProgressOptions } from "./events-text.ts";
 
 export interface ShortProgress extends Progress {
-  /** Returns a line about the current phase once per 30 seconds of its duration, and nothing otherwise. */
-  waitingLines(): readonly ProgressLine[];
+  /** Returns a line that names what the current phase waits for, followed by the activities `awaited`. Empty between phases. */
+  waitingLines(awaited?: string): readonly ProgressLine[];
 }
-
-const waitingEveryMs = 30_000;
 
 /** The events that will be summarized in one line. */
 interface Section {
   label: string;
   readonly startedAt: number;
-  /** The number of waiting lines printed so far. */
-  reminders: number;
   /** The lines of the verbose output that already summarize this phase. */
   readonly texts: string[];
   readonly events: RunEvent[];
@@ -77,8 +73,7 @@ export function createShortProgress(
       const isCounted = (section !== null || label !== null) && isRoutine(event);
       const shown = isCounted ? [] : lines.filter((line) => !held.includes(line));
       const closed = label === null ? [] : [...close(true)];
-      if (label !== null)
-        section = { label, startedAt: now(), reminders: 0, texts: [], events: [], pending: new Set() };
+      if (label !== null) section = { label, startedAt: now(), texts: [], events: [], pending: new Set() };
       if (section !== null) {
         record(section, event);
         if (isLastNode(event, section)) return [...(isVerbose ? lines : shown), ...close(true)];
@@ -91,12 +86,11 @@ export function createShortProgress(
       const end = label === null || event.type === "phase-started" ? lines.length : -1;
       return [...lines.slice(0, end), ...closed, ...lines.slice(end), ...finalLines(event)];
     },
-    waitingLines() {
-      if (section === null || now() - section.startedAt < (section.reminders + 1) * waitingEveryMs) return [];
-      section.reminders += 1;
+    waitingLines(awaited = "") {
+      if (section === null) return [];
       const pending = [...section.pending];
       const names = pending.filter((name) => !pending.some((other) => other.startsWith(`${name} `)));
-      const text = words.waiting(names.join(messages.plan.comma));
+      const text = words.waiting([...names, awaited].filter(Boolean).join(messages.plan.comma));
       return [{ phase: section.label, text: words.timed(text, secondsSince(section.startedAt)) }];
     },
   };

@@ -34,7 +34,10 @@ export function reduceStatusLine(state: StatusLineState, event: RunEvent): Statu
     case "process":
       return {
         ...state,
-        consumer: event.state === "well" || event.state === "reloaded" ? null : event.consumer,
+        consumer:
+          event.state === "well" || event.state === "reloaded"
+            ? null
+            : [event.node ?? [], event.consumer].flat().join(" "),
       };
     case "step-failed":
     case "rollback-started":
