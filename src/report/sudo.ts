@@ -25,7 +25,7 @@ export function asSshUser(command: string, localUser: string | undefined): strin
 
 /** Commands that choose their user themselves, or belong to the operator's shell. */
 const unprivileged = /^(?:sudo|ssh|ssh-add|ssh-keygen|export|date -u$)(?: |$)/;
-const filter = /^(?:cut|grep|head|jq|sha256sum|sort|tail|wc)(?: |$)/;
+const filter = /^(?:cut|grep|head|jq|sed|sha256sum|sort|tail|wc)(?: |$)/;
 const quoted = /'[^']*'|"(?:[^"\\]|\\.)*"|\\./g;
 const compound = /[({`]|(?:^|[;&|] )(?:for|while|until|if|case|cd|umask|set) |(?:^|[;&|] )\w+=\S*(?:;| &&)/;
 

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { parse } from "yaml";
 import { copyWithSudo } from "../../src/report/commands/copy-from-node.ts";
+import { repairCommand } from "../../src/report/commands/repair.ts";
 import { asRoot, setSudoCall } from "../../src/report/sudo.ts";
 import { needs } from "../support/prerequisites.ts";
 import { opsPassword, startSudoSite, type SudoSite } from "../support/sudo-site.ts";
@@ -86,7 +87,7 @@ for (const sudo of ["sudo", "sudo-rs"] as const) {
         password: "wrong",
       });
       expect([code, count(out, passwordPrompt), count(out, "sudo failed")], out).toEqual([4, 1, 1]);
-      expect(out).toMatch(/sudo failed on m2, m3: .*password/);
+      expect(out).toMatch(/sudo failed on m2, m3: .*password.*try again/);
     });
   });
 }
@@ -200,11 +201,32 @@ describe("the login under sudo", needs("sudo-site"), () => {
     const key = "/etc/kubernetes/pki/ca.key";
     await site.asRoot(`mkdir -m 700 /root/private; cp /usr/bin/id /usr/local/bin/crictl`);
     await trustHosts();
+    const onM2 = (path: string) => ({
+      node: "m2",
+      path,
+      access: { ssh: ["192.0.2.12"], localUser: "ops", sudo: true },
+    });
+    await site.asRoot("touch /root/private/f");
+    await site.type(repairCommand({ code: "move-aside", file: onM2("/root/private/f") }, "/"));
+    expect(await site.asRoot("ls /root/private")).toBe("f.damaged\n");
+    await site.asRoot("echo 'ops ALL=(ALL) NOPASSWD: ALL' >>/etc/sudoers");
+    onTestFinished(async () => void (await site.asRoot("sed -i /NOPASSWD/d /etc/sudoers")));
     const commands = [
       "crictl -u > /root/private/id && cat /root/private/* | grep -x 0",
       'test "$(crictl -u)" = 0',
       "crictl -u | grep -x 0",
-      copyWithSudo([key], "/root/private").replace("OTHER", "root@192.0.2.12"),
+      copyWithSudo([key], "/root/private").replace("OTHER", "192.0.2.12"),
+      repairCommand(
+        {
+          code: "copy",
+          from: onM2(key),
+          file: { node: "m1", path: "/root/private/copy" },
+          exists: false,
+          isPrivate: true,
+        },
+        "/",
+      ),
+      `cmp ${key} /root/private/copy`,
       `cmp ${key} /root/private${key}`,
     ];
     const { code, out } = await site.type(commands.map(asRoot).join(" && "));

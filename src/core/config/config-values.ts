@@ -12,6 +12,12 @@ export function isHost(text: string): boolean {
   return nodeNamePattern.test(text) || tryParseIpAddress(text) !== undefined;
 }
 
+/** Checks a remote user name. A leading dash is rejected, because ssh would read it as an option. */
+export const isUser = (value: string): boolean => /^[A-Za-z0-9_][A-Za-z0-9._\\@+-]{0,127}\$?$/.test(value);
+export const isPort = (value: string): boolean => /^[1-9]\d{0,4}$/.test(value) && Number(value) <= 65_535;
+/** `[USER@]HOST[:PORT]`, several with commas, or ssh:// addresses (ssh(1), -J). */
+export const isJump = (value: string): boolean => /^[A-Za-z0-9_[][^\s\p{Cc}'"`$\\;&|<>()]*$/u.test(value);
+
 /** Resolves a path against the directory of the configuration file `file`, unless it starts with `~/`. */
 export function resolveConfigPath(file: string, path: string): string {
   if (path === "~" || path.startsWith("~/")) return path;

@@ -15,14 +15,8 @@ import {
   problem,
   text,
 } from "../config/config-schema.ts";
-import { isHost, resolveConfigPath, resolveOptionalPath } from "../config/config-values.ts";
+import { isHost, isJump, isPort, isUser, resolveConfigPath, resolveOptionalPath } from "../config/config-values.ts";
 import type { NodeConnection } from "../model/cluster/cluster.ts";
-
-/** Checks a remote user name. A leading dash is rejected, because ssh would read it as an option. */
-export const isUser = (value: string): boolean => /^[A-Za-z0-9_][A-Za-z0-9._\\@+-]{0,127}\$?$/.test(value);
-export const isPort = (value: string): boolean => /^[1-9]\d{0,4}$/.test(value) && Number(value) <= 65_535;
-/** `[USER@]HOST[:PORT]`, several with commas, or ssh:// addresses (ssh(1), -J). */
-export const isJump = (value: string): boolean => /^[A-Za-z0-9_[][^\s\p{Cc}'"`$\\;&|<>()]*$/u.test(value);
 
 const sshFields = {
   user: v.optional(matching(isUser, "not-a-user")),

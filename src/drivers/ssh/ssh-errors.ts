@@ -93,20 +93,23 @@ export function toShellError(host: string, failure: OpeningFailed): AppError {
   }
 }
 
+/** sudo-rs embeds the requested prompt in `[sudo: PROMPT] Password: `. */
+const sudoPrompt = /p[0-9a-f]{18}-ask|\[sudo: |\] Password: /g;
+
 function toSudoError(host: string, fault: Extract<ShellStartFailure, { readonly kind: "sudo" }>): AppError {
   const { reason, code, words } = fault;
   const refuse = (detail: AppError<"sudo-refused">["params"]["reason"]): AppError =>
     new AppError("sudo-refused", {
       host,
       reason: detail,
-      detail: foreignText(firstPrintableLine(words.replace(/p[0-9a-f]{18}-ask/g, "\n"))),
+      detail: foreignText(firstPrintableLine(words.replace(sudoPrompt, "\n"))),
     });
   if (/must have a tty|terminal is required to/.test(words)) return refuse("needs-terminal");
   if (reason === "needed")
     return new AppError("sudo-refused", { host, reason: "password-needed", detail: noReason });
   if (reason === "wrong" || /incorrect password|Sorry, try again/.test(words))
     return refuse("password-wrong");
-  if (/not allowed|not in the sudoers|may not run/.test(words)) return refuse("not-allowed");
+  if (/not allowed|not in the sudoers|may not run|I can't do that/.test(words)) return refuse("not-allowed");
   if (code === 127 || /not found/.test(words)) return refuse("not-installed");
   return refuse("failed");
 }

@@ -3,6 +3,7 @@ import type { FileRepair, NodeFile } from "../../core/model/checks/next-step.ts"
 import { belowRoot } from "../below-root.ts";
 import { shellQuote } from "../shell.ts";
 import { asSshUser } from "../sudo.ts";
+import { withoutLoginOutput } from "./copy-from-node.ts";
 import { moveAsideCommand, replaceDirectoryCommand } from "./files.ts";
 
 /**
@@ -12,13 +13,19 @@ import { moveAsideCommand, replaceDirectoryCommand } from "./files.ts";
 export function repairCommand(repair: FileRepair, root: string): string {
   const onNode = (file: NodeFile, build: (path: string) => string): string => commandOn(file, root, build);
   if (!("from" in repair))
-    return onNode(repair.file, repair.code === "move-aside" ? moveAsideCommand : replaceDirectoryCommand);
+    return onNode(
+      withTerminal(repair.file),
+      repair.code === "move-aside" ? moveAsideCommand : replaceDirectoryCommand,
+    );
   const { file, from, exists } = repair;
   const aside = exists ? `${onNode(file, moveAsideCommand)} && ` : "";
   if (repair.code === "copy" && !isRemote(file) && !isRemote(from))
     return `${aside}cp -p ${shellQuote(localPath(from, root))} ${shellQuote(localPath(file, root))}`;
   const mode = repair.code === "copy" && repair.isPrivate ? "600" : "644";
-  const read = onNode(from, (path) => readers[repair.code](shellQuote(path)));
+  const print = (path: string): string => readers[repair.code](shellQuote(path));
+  const read = usesSudo(from)
+    ? withoutLoginOutput(print(from.path), (command) => onNode(from, () => command))
+    : onNode(from, print);
   return `${aside}${read} | ${onNode(file, (path) => `install -m ${mode} /dev/stdin ${shellQuote(path)}`)}`;
 }
 
@@ -31,6 +38,17 @@ const readers = {
 
 function isRemote({ access }: NodeFile): boolean {
   return access !== undefined && "ssh" in access;
+}
+
+function usesSudo({ access }: NodeFile): boolean {
+  return access !== undefined && "ssh" in access && access.sudo;
+}
+
+/** Lets sudo on the node prompt for a password. A terminal cannot carry a file's content. */
+function withTerminal(file: NodeFile): NodeFile {
+  const { access } = file;
+  if (access === undefined || !("ssh" in access) || !access.sudo) return file;
+  return { ...file, access: { ...access, ssh: ["-t", ...access.ssh] } };
 }
 
 function localPath({ path, access }: NodeFile, root: string): string {

@@ -5,7 +5,7 @@ import type { ClusterDraft, DraftSsh } from "../../../core/model/cluster/cluster
 import { AppError, codedError } from "../../../core/model/errors.ts";
 import { foreignText } from "../../../core/model/reason.ts";
 import { groupByProblem } from "../../../core/model/shared-problem.ts";
-import { isJump, isPort, isUser } from "../../../core/profile/cluster-connection.ts";
+import { isJump, isPort, isUser } from "../../../core/config/config-values.ts";
 import { isUnderSudo } from "../../../report/sudo.ts";
 import { renderError } from "../../../report/text/error-text.ts";
 import { askPasswords, createLoginPrompts } from "../../options/login-prompts.ts";
