@@ -27,6 +27,13 @@ export const faults = {
     faulty: "  keyProblems,\n",
     test: "test/core/checks/check.test.ts",
   },
+  "unread-webhook-is-healthy": {
+    harm: "An expired webhook raises no alert if its Secret and its pods cannot be read",
+    file: "src/core/checks/in-cluster/unchecked-backends.ts",
+    correct: 'isAccepted ? "info" : "warning"',
+    faulty: '"info"',
+    test: "test/app/failing-reads.test.ts",
+  },
   "plan-lacks-quorum": {
     harm: "One of three expired etcd members is renewed alone, and the run cannot finish",
     file: "src/core/plan/common/quorum-refusals.ts",

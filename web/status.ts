@@ -1,7 +1,14 @@
 // The order and properties of cluster statuses in the dashboard.
-import type { ClusterStatus } from "../src/daemon/views/documents.ts";
+import type { ClusterRow, ClusterStatus } from "../src/daemon/views/documents.ts";
 
-export const statusOrder: readonly ClusterStatus[] = [
+/** The API reports a partly checked cluster as `unreachable` or `healthy`. */
+export type DisplayStatus = ClusterStatus | "partial";
+
+export function toDisplayStatus({ status, isPartlyChecked }: ClusterRow): DisplayStatus {
+  return isPartlyChecked ? "partial" : status;
+}
+
+export const statusOrder: readonly DisplayStatus[] = [
   "down",
   "due",
   "running",
@@ -9,10 +16,11 @@ export const statusOrder: readonly ClusterStatus[] = [
   "invalid",
   "stale",
   "unknown",
+  "partial",
   "healthy",
 ];
 
 /** Checks whether the dates of a cluster with this status may be out of date. */
-export function hasOutdatedScan(status: ClusterStatus): boolean {
+export function hasOutdatedScan(status: DisplayStatus): boolean {
   return status === "unreachable" || status === "invalid" || status === "stale";
 }

@@ -2,7 +2,7 @@
 import type { ClusterRow, ExpiryMark } from "../src/daemon/views/documents.ts";
 import type { Range } from "./address.ts";
 import { type DateFormats, dayMs } from "./dates.ts";
-import { hasOutdatedScan } from "./status.ts";
+import { hasOutdatedScan, toDisplayStatus } from "./status.ts";
 
 /** The position of today. Expired certificates are drawn to its left. */
 export const todayAt = 8;
@@ -143,10 +143,11 @@ export function groupTimelinePoints(row: ClusterRow, scale: Scale): readonly Poi
 
 /** Chooses a marker's color. Color means that action is needed, so certificates that expire long after the first have none. */
 function chooseMarkerColor(
-  { status }: ClusterRow,
+  row: ClusterRow,
   mark: ExpiryMark,
   { now, first }: { readonly now: number; readonly first: ExpiryMark | undefined },
 ): MarkerColor {
+  const status = toDisplayStatus(row);
   if (hasOutdatedScan(status)) return "old";
   if (mark.at <= now) return "down";
   if (mark.renewsAt !== null) return "self";

@@ -83,8 +83,9 @@ async function parseFile({ id, path }: FileName): Promise<ClusterFile | null> {
         cluster.copies,
         cluster.globalCluster,
         cluster.validitySeconds,
-        // Appended only if it is set, so that the hash of other files, and with it their approvals, stays the same.
+        // Appended only if set, so that the hash of other files, and with it their approvals, stays the same.
         ...(scope === undefined ? [] : [scope]),
+...(cluster.acceptsUncheckedBackends ? ["acceptUncheckedBackends"] : []),
       ]),
     )
     .digest("hex");

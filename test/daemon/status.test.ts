@@ -157,6 +157,7 @@ it("says that the scan of a healthy cluster has skipped optional objects", async
 
   expect(rowOf(service)).toMatchObject({
     status: "healthy",
-    detail: expect.stringContaining("could not be checked"),
+    headline: expect.stringMatching(/^Partly checked\./),
+ detail: expect.stringContaining("lacks permission: validatingwebhookconfigurations"),
   });
 });

@@ -26,6 +26,7 @@ export function storedFindingSamples(text: string, at: number) {
       failure: { code: "untrusted", issuer: text },
       reason: foreignText(text),
     },
+    "backend-not-checked": { backends: [text], count: 1, reason: foreignText(text), isForbidden: false },
     "in-cluster-not-checked": { items: [text], count: 1, reason: foreignText(text), isForbidden: true },
     "stored-certificate-expired": stored,
     "stored-certificate-expiring": { ...stored, use: "etcd-client", owner: null },

@@ -1,9 +1,9 @@
 // The list of all clusters, grouped by status, on a shared timeline.
 import type { JSX } from "preact";
 import { useMemo, useRef } from "preact/hooks";
-import type { ClusterRow, ClusterStatus, SearchHit } from "../../src/daemon/views/documents.ts";
+import type { ClusterRow, SearchHit } from "../../src/daemon/views/documents.ts";
 import { usePage } from "../page.ts";
-import { statusOrder } from "../status.ts";
+import { type DisplayStatus, statusOrder, toDisplayStatus } from "../status.ts";
 import type { Scale } from "../timeline.ts";
 import { Axis } from "./axis.tsx";
 import { Row } from "./row.tsx";
@@ -14,7 +14,7 @@ const minuteMs = 60_000;
 const longFrom = 60;
 
 interface Section {
-  readonly group: ClusterStatus | null;
+  readonly group: DisplayStatus | null;
   readonly ids: readonly string[];
 }
 
@@ -77,7 +77,7 @@ function sectionsOf(
     return [{ group: null, ids: own.map(({ id }) => id) }];
   }
   return statusOrder.flatMap((group) => {
-    const ids = rows.filter((row) => row.status === group).map(({ id }) => id);
+    const ids = rows.filter((row) => toDisplayStatus(row) === group).map(({ id }) => id);
     return ids.length === 0 ? [] : [{ group, ids }];
   });
 }

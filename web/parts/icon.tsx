@@ -1,6 +1,6 @@
 // Status icons. Each has a distinct shape, so that it can be recognized without color.
 import type { JSX } from "preact";
-import type { ClusterStatus } from "../../src/daemon/views/documents.ts";
+import type { DisplayStatus } from "../status.ts";
 
 export type Shape = "down" | "due" | "live" | "lost" | "ok" | "todo";
 export type Tone = "down" | "due" | "live" | "quiet" | "";
@@ -19,7 +19,7 @@ const drawn: Record<Shape, JSX.Element> = {
   todo: <circle cx="7" cy="7" r="1.500" />,
 };
 
-export const shapes: Record<ClusterStatus, readonly [Shape, Tone]> = {
+export const shapes: Record<DisplayStatus, readonly [Shape, Tone]> = {
   down: ["down", "down"],
   due: ["due", "due"],
   running: ["live", "live"],
@@ -27,6 +27,7 @@ export const shapes: Record<ClusterStatus, readonly [Shape, Tone]> = {
   invalid: ["due", "due"],
   stale: ["lost", ""],
   unknown: ["todo", "quiet"],
+  partial: ["lost", ""],
   healthy: ["ok", "quiet"],
 };
 

@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { ClusterRow, SearchHit } from "../../src/daemon/views/documents.ts";
 import { linkTo, type Page, usePage } from "../page.ts";
+import { toDisplayStatus } from "../status.ts";
 import type { Scale } from "../timeline.ts";
 import { Command } from "./command.tsx";
 import { Icon, shapes } from "./icon.tsx";
@@ -28,10 +29,10 @@ export function Row({ row, scale, hits }: RowProps): JSX.Element {
 
 function draw(page: Page, { row, scale, hits }: RowProps): JSX.Element {
   const { words } = page;
-  const { status } = row;
+  const status = toDisplayStatus(row);
   const [shape, tone] = shapes[status];
   const isDown = status === "down" && hits === undefined;
-  const isQuiet = hits === undefined && (status === "healthy" || status === "unknown");
+  const isQuiet = hits === undefined && (row.status === "healthy" || status === "unknown");
   return (
     <li class={isDown ? "row is-down" : "row"}>
       <Icon shape={shape} tone={tone} />

@@ -12,7 +12,7 @@ import { ScanButton, RowAction } from "../parts/row-action.tsx";
 import { ScanAge } from "../parts/scan-age.tsx";
 import { Sentence } from "../parts/sentence.tsx";
 import { Title } from "../parts/title.tsx";
-import { hasOutdatedScan } from "../status.ts";
+import { toDisplayStatus, hasOutdatedScan } from "../status.ts";
 import { Backends } from "./backends.tsx";
 import { CertificateGraph } from "./certificate-graph.tsx";
 import { Operations } from "./operations.tsx";
@@ -23,7 +23,7 @@ export function Cluster({ id }: { readonly id: string }): JSX.Element {
   const { value: cluster, problem } = useDocument<ClusterView>(`clusters/${encodeURIComponent(id)}`);
   if (cluster === null) return <DocumentPlaceholder title={id} problem={problem} />;
   const { row, nodes, policy, look, findings, authorities, inCluster, operations } = cluster;
-  const { status } = row;
+  const status = toDisplayStatus(row);
   const [shape, tone] = shapes[status];
   return (
     <>

@@ -1,10 +1,11 @@
 // English: the dashboard's own text. Statuses and findings come from the daemon.
-import type { ClusterStatus, PlanState, Role, RunRow } from "../../src/daemon/views/documents.ts";
+import type { PlanState, Role, RunRow } from "../../src/daemon/views/documents.ts";
 import { dayMs } from "../dates.ts";
+import type { DisplayStatus } from "../status.ts";
 
 const counted = (count: number, one: string): string => `${count} ${one}${count === 1 ? "" : "s"}`;
 
-const statuses: Record<ClusterStatus, string> = {
+const statuses: Record<DisplayStatus, string> = {
   down: "Down",
   due: "Needs attention",
   running: "In progress",
@@ -12,6 +13,7 @@ const statuses: Record<ClusterStatus, string> = {
   invalid: "Invalid file",
   stale: "Stale",
   unknown: "Unknown",
+  partial: "Partly checked",
   healthy: "Healthy",
 };
 const roles: Record<Role, string> = { viewer: "viewer", approver: "approver", admin: "admin" };

@@ -1,9 +1,10 @@
 // Chinese: the dashboard's own text, in the terms of the glossary.
-import type { ClusterStatus, PlanState, Role, RunRow } from "../../src/daemon/views/documents.ts";
+import type { PlanState, Role, RunRow } from "../../src/daemon/views/documents.ts";
 import { dayMs } from "../dates.ts";
+import type { DisplayStatus } from "../status.ts";
 import type { Words } from "./en.ts";
 
-const statuses: Record<ClusterStatus, string> = {
+const statuses: Record<DisplayStatus, string> = {
   down: "不可用",
   due: "需要处理",
   running: "执行中",
@@ -11,6 +12,7 @@ const statuses: Record<ClusterStatus, string> = {
   invalid: "文件无效",
   stale: "已过时",
   unknown: "未知",
+  partial: "部分检查",
   healthy: "健康",
 };
 const roles: Record<Role, string> = { viewer: "只读用户", approver: "审批人", admin: "管理员" };

@@ -71,7 +71,7 @@ export interface KubeconfigTarget extends BaseTarget {
   readonly cluster?: never;
   readonly kubeconfig: KubeconfigSelection;
   /** The cluster file that names the kubeconfig. */
-  readonly file?: Pick<Cluster, "name" | "scope">;
+  readonly file?: Pick<Cluster, "name" | "scope" | "acceptsUncheckedBackends">;
   /** Why this machine is not part of the target. */
   readonly skippedNodes: SkippedNodes;
 }

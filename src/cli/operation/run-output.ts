@@ -19,6 +19,7 @@ import { renderClosedError } from "../../report/text/error-text.ts";
 import { leftBehindLines } from "../../report/text/plans/left-behind-text.ts";
 import { operationText } from "../../report/text/plans/operation-text.ts";
 import { replacesExpired } from "../../report/text/plans/plan-summary.ts";
+import { describeUnverified } from "../../report/text/plans/unverified-text.ts";
 import { formatProgressLine, type ProgressLine } from "../../report/text/runs/events-text.ts";
 import { createShortProgress } from "../../report/text/runs/short-progress.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -237,6 +238,7 @@ export function reportRun(result: RunResult, { plan, options, io, printNext }: R
             isCluster: plan.nodes !== undefined,
           }),
     );
+    describeUnverified(plan, io.lang).forEach(printLine);
     const restart = plan.notices.find((notice) => notice.code === "restart-needed");
     if (restart) printLine(messages.restart(restart.consumers.join(messagesFor(io.lang).check.comma)));
     const skipped = plan.notices.find((notice) => notice.code === "nodes-skipped");

@@ -4,6 +4,7 @@ import {
   type ConfigSchema,
   type FieldValues,
   anyText,
+  boolean,
   dictionary,
   either,
   filePath,
@@ -116,6 +117,7 @@ function commonFields(file: string, { ids }: KnownProfiles) {
     set: v.optional(dictionary(text)),
     labels: v.optional(labels),
     requiredApprovals: v.optional(positiveInteger),
+    acceptUncheckedBackends: v.optional(boolean),
     validity: v.optional(parsed(tryParseValidity, "not-a-duration", validityExamples)),
     renewalPolicy: v.optional(renewalPolicy),
     upkeep: v.optional(renewalPolicy),
@@ -186,6 +188,7 @@ function toCluster(
     ...location,
     ...(fields.labels && { labels: Object.fromEntries(fields.labels) }),
     ...(fields.requiredApprovals !== undefined && { requiredApprovals: fields.requiredApprovals }),
+    ...(fields.acceptUncheckedBackends === true && { acceptsUncheckedBackends: true }),
     ...(fields.validity === undefined ? {} : { validitySeconds: fields.validity }),
     upkeep: fields.renewalPolicy ?? fields.upkeep ?? defaultRenewalPolicy,
   };

@@ -9,9 +9,9 @@ import {
   type Sample,
   type Samples,
 } from "../../report/metrics/metric-text.ts";
-import { certificateLabels, findingSamples, isUnread } from "../../report/metrics/prometheus.ts";
+import { certificateLabels, findingSamples, gapSamples, isUnread } from "../../report/metrics/prometheus.ts";
 import type { ScanResult } from "../model/scan-result.ts";
-import { listFindings } from "../policy/findings.ts";
+import { listAllFindings, listFindings } from "../policy/findings.ts";
 
 export function toSourceLabels(cluster: string): Labels {
   return { source_kind: "cluster", source_name: cluster };
@@ -26,6 +26,7 @@ export function renderScanMetrics(
   const files = new Set(certificates.map(({ node, path }) => `${node}:${path}`)).size;
   const samples: Samples = [
     ...(scan.inCluster ? listInClusterSamples(cluster, scan.inCluster) : []),
+    ["perennial_coverage_gaps", gapSamples({ cluster, findings: listAllFindings(scan) })],
     ["x509_source_bundles", [[toSourceLabels(cluster), files]]],
     ["perennial_check_timestamp_seconds", [[{ cluster }, inSeconds(at)]]],
     [

@@ -1,5 +1,6 @@
 // Selects the findings and certificates of a scan that the status, the metrics and the notifications are derived from.
 import { createHash } from "node:crypto";
+import { type CoverageGap, listCoverageGaps } from "../../core/checks/coverage-gaps.ts";
 import { fileAddress } from "../../core/model/address.ts";
 import type { AnyFinding, FindingCode } from "../../core/model/checks/finding.ts";
 import type { ScannedCertificate, ScanResult } from "../model/scan-result.ts";
@@ -62,6 +63,15 @@ export function keepUnreachableNodes(scan: ScanResult, previous: ScanResult | nu
 
 export function listUnreachableNodes(scan: ScanResult): readonly string[] {
   return listFindings(scan, "node-unreachable").map(({ node }) => node);
+}
+
+/** Returns the findings about the control plane, and those from inside the cluster. */
+export function listAllFindings({ findings, inCluster }: ScanResult): readonly AnyFinding[] {
+  return [...findings, ...(inCluster?.findings ?? [])];
+}
+
+export function listScanGaps(scan: ScanResult): readonly CoverageGap[] {
+  return listCoverageGaps(listAllFindings(scan));
 }
 
 export function listFindings<C extends FindingCode>(

@@ -51,7 +51,8 @@ function updateStatus(
   { status: value, reason }: Assessment,
   now: number,
 ): ClusterRecord["status"] {
-  const isInCluster = reason.code === "in-cluster";
+  const isInCluster =
+    reason.code === "in-cluster" || (reason.code === "partly-checked" && reason.area === "api");
   if (value === status.value && isInCluster === (status.isInCluster ?? false)) return status;
   return { value, since: value === status.value ? status.since : now, ...(isInCluster && { isInCluster }) };
 }

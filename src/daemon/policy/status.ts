@@ -1,4 +1,5 @@
 // Derives a cluster's status from its record. The dashboard, the metrics and the notifications all use this one result.
+import { type CoverageGap, isCoverageGap } from "../../core/checks/coverage-gaps.ts";
 import type { ClusterStatusDetail, ClusterStatusReason } from "../../report/catalog/serve/cluster-status.ts";
 import { shellQuote } from "../../report/shell.ts";
 import { getPlanId } from "../model/plan-id.ts";
@@ -23,11 +24,12 @@ import {
   isReadableAuthority,
   isRenewable,
   listFindings,
+  listScanGaps,
   listUnreachableNodes,
   sortByExpiry,
   hashScan,
 } from "./findings.ts";
-import { countInClusterProblems, findFirstInClusterExpiry, hasUnlistedWebhooks } from "./in-cluster.ts";
+import { countInClusterProblems, findFirstInClusterExpiry } from "./in-cluster.ts";
 import { findExpired, findExpiring, findOtherProblem, findOutage, type Problem } from "./problems.ts";
 import {
   buildPlanRequest,
@@ -110,7 +112,9 @@ function decide(record: ClusterRecord, scan: ScanResult | null, context: Transit
     (context.now < staleAt(scan, context.settings) ? describeForeignRun(record, scan) : null) ??
     describeProblem(record, scan, context.now) ??
     describeIncompleteScan(record, scan, context) ??
+    describeRequiredGap(scan, "nodes") ??
     describeInCluster(record, scan) ??
+    describeRequiredGap(scan, "api") ??
     describeHealthy(record, scan, context.now)
   );
 }
@@ -276,12 +280,14 @@ function describeIncompleteScan(
   const base = { severity: "warning", detail: null, ...scanAgain } as const;
   const nodes = listUnreachableNodes(scan);
   if (nodes.length > 0) return { ...base, status: "unreachable", reason: { code: "node-silent", nodes } };
-  const unprobed = listFindings(scan, "health-unknown").map(({ node }) => node);
-  if (unprobed.length > 0)
-    return { ...base, status: "unreachable", reason: { code: "health-unknown", nodes: unprobed } };
-  if (hasUnlistedWebhooks(scan)) return { ...base, status: "unreachable", reason: { code: "not-inspected" } };
   if (scanning.outdatedBy === null && now < staleAt(scan, settings)) return null;
   return { ...base, status: "stale", reason: { code: "scan-outdated", at: scan.at } };
+}
+
+function describeRequiredGap(scan: ScanResult, area: CoverageGap["area"]): Verdict | null {
+  if (!listScanGaps(scan).some((gap) => gap.isRequired && gap.area === area)) return null;
+  const reason = { code: "partly-checked", area } as const;
+  return { status: "unreachable", severity: "warning", reason, detail: null, ...scanAgain };
 }
 
 /** Describes problems inside the cluster. The action is never a plan: the row shows the command that the operator can run. */
@@ -300,11 +306,8 @@ function describeInCluster(record: ClusterRecord, scan: ScanResult): Verdict | n
 
 function describeWarnings(scan: ScanResult): ClusterStatusDetail | null {
   if (listFindings(scan, "rotation-open").length > 0) return { code: "rotation-open" };
-  const count = scan.findings.filter(({ severity }) => severity === "warning").length;
-  if (count > 0) return { code: "warnings", count };
-  return scan.inCluster?.findings.some(({ code }) => code === "in-cluster-not-checked")
-    ? { code: "partly-checked" }
-    : null;
+  const count = scan.findings.filter((one) => one.severity === "warning" && !isCoverageGap(one)).length;
+  return count > 0 ? { code: "warnings", count } : null;
 }
 
 function describeHealthy(record: ClusterRecord, scan: ScanResult, now: number): Verdict {
@@ -312,11 +315,15 @@ function describeHealthy(record: ClusterRecord, scan: ScanResult, now: number): 
   const hold = findOpenPlan(record)?.hold;
   const detail: ClusterStatusDetail | null = hold ? { code: "held", hold } : describeWarnings(scan);
   const base = { status: "healthy", severity: null, detail, command: null, action: null } as const;
+  const coverage = listScanGaps(scan).length > 0 && ({ isPartial: true } as const);
   const leaves = scan.certificates.filter(isRenewable);
   if (leaves.length === 0) {
     const first = sortByExpiry(scan.certificates).find(({ notAfter }) => notAfter > now);
     const at = first?.notAfter ?? findFirstInClusterExpiry(scan, now);
-    return { ...base, reason: at === null ? { code: "no-certificates" } : { code: "valid-until", at } };
+    return {
+      ...base,
+      reason: at === null ? { code: "no-certificates" } : { code: "valid-until", at, ...coverage },
+    };
   }
   const [first] = sortByExpiry([...leaves, ...scan.certificates.filter(isReadableAuthority)]);
   if (first === undefined) return { ...base, reason: { code: "no-certificates" } };
@@ -324,7 +331,7 @@ function describeHealthy(record: ClusterRecord, scan: ScanResult, now: number): 
   const at = (isAutomatic ? renewalAt(first, policy, now) : dueAt(first, policy)) ?? now;
   return {
     ...base,
-    reason: { code: isAutomatic ? "renews-itself" : "asks-later", at, endsAt: first.notAfter },
+    reason: { code: isAutomatic ? "renews-itself" : "asks-later", at, endsAt: first.notAfter, ...coverage },
   };
 }
 

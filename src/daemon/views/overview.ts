@@ -16,6 +16,7 @@ import { countFailures } from "../policy/failures.ts";
 import { findManualStep } from "../policy/findings.ts";
 import type { Reconciled } from "../policy/reconcile.ts";
 import { listBlockingRuns } from "../policy/waves.ts";
+import { describeGaps } from "./coverage.ts";
 import type { ClusterRow, ClusterStatus, ExpiryMark, Overview } from "./documents.ts";
 import { describeWorstInCluster } from "./in-cluster.ts";
 import { listExpiryMarks } from "./timeline.ts";
@@ -47,10 +48,13 @@ export function toClusterRow({ record, assessment }: Reconciled, now: number, la
     command === null ? manualStep?.actions.find((one) => one.command !== undefined) : undefined;
   const place = manualAction === undefined ? "" : placeText(manualAction.runOn, messagesFor(lang));
   const inCluster = describeWorstInCluster({ record, assessment }, lang);
+  const gaps = describeGaps({ record, assessment }, lang);
+  const isPartlyChecked = reason.code === "partly-checked" || (status === "healthy" && gaps.length > 0);
   const details = [
     statusDetailText(detail, now, lang),
     place && serveMessages(lang).runCommand(place),
     inCluster.text,
+    ...gaps,
   ];
   const ownCommand =
     command === null ? (manualAction?.command ?? null) : toolCommand(["-f", file.path])(command);
@@ -62,6 +66,7 @@ export function toClusterRow({ record, assessment }: Reconciled, now: number, la
     labels: file.labels,
     standing: toLegacyStatus(status),
     status,
+    ...(isPartlyChecked && { isPartlyChecked }),
     headline: statusHeadline(reason, now, lang),
     detail: details.filter((text) => text !== "").join(" "),
     command: inCluster.command ?? ownCommand,
@@ -122,9 +127,10 @@ function summarizeFleet(rows: readonly ClusterRow[], lang: Language): string {
   const { overview: messages } = serveMessages(lang);
   if (rows.length === 0) return messages.none;
   const list = (...statuses: readonly ClusterStatus[]): readonly string[] =>
-    rows.filter(({ status }) => statuses.includes(status)).map(({ id }) => id);
+    rows.filter((row) => statuses.includes(row.status) && !row.isPartlyChecked).map(({ id }) => id);
   const [down, due, running] = [list("down"), list("due").length, list("running").length];
   const [unreachable, unknown] = [list("unreachable").length, list("invalid", "stale", "unknown").length];
+  const partial = rows.filter(({ isPartlyChecked }) => isPartlyChecked).length;
   const isAnyDown = down.length > 0;
   const parts = [
     isAnyDown && messages.down(down.slice(0, maxNamed), Math.max(0, down.length - maxNamed)),
@@ -132,6 +138,7 @@ function summarizeFleet(rows: readonly ClusterRow[], lang: Language): string {
     unreachable > 0 && !isAnyDown && messages.unreachable(unreachable),
     running > 0 && !isAnyDown && due === 0 && messages.running(running),
     unknown > 0 && !isAnyDown && messages.unknown(unknown),
+    partial > 0 && !isAnyDown && messages.partlyChecked(partial),
   ].filter((part) => part !== false);
   return parts.length > 0 ? messages.join(parts) : messages.healthy(rows.length);
 }

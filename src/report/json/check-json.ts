@@ -13,6 +13,7 @@ import { findOriginalRow } from "../text/checks/check-tables.ts";
 import { renderFinding } from "../text/checks/finding-text.ts";
 import { nextStepToJson } from "../text/checks/next-step-text.ts";
 import { formatTimestamp } from "../time.ts";
+import { coverageToJson } from "./coverage-json.ts";
 import { inClusterToJson } from "./in-cluster-json.ts";
 
 /** A certificate with exactly kubeadm's fields, in the order of cmd/kubeadm/app/apis/output/v1alpha3/types.go. */
@@ -86,6 +87,7 @@ export function checkToJson(result: CheckResult, { version, exitCode, targetArgs
         actions: localizeActions(actions, "en"),
       };
     }),
+    coverage: coverageToJson(result.findings, context),
     ...(result.inCluster && { inCluster: inClusterToJson(result.inCluster) }),
     ...(result.skippedNodes && { skippedNodes: result.skippedNodes }),
     ...(result.outage && { apiOutage: result.outage }),

@@ -12,6 +12,7 @@ import {
 } from "../text/checks/diagnose-text.ts";
 import { formatTimestamp } from "../time.ts";
 import { rootArguments, toolCommand } from "../tool-command.ts";
+import { coverageToJson } from "./coverage-json.ts";
 
 export interface DiagnoseJsonOptions {
   readonly version: string;
@@ -34,6 +35,7 @@ export function diagnosesToJson(result: DiagnoseResult, options: DiagnoseJsonOpt
     kind: "Diagnoses",
     perennial: { version, at: formatTimestamp(at), node, root, exitCode },
     logs: { sources, unread, lines },
+    coverage: coverageToJson(result.unchecked ?? [], { at, nodes: [], root }),
     diagnoses: result.diagnoses.map((one) => diagnosisToJson(one, result, options)),
     next: { code, command, message: text },
     actions: command === null ? [] : [{ code, params, command, runOn, text }],

@@ -5,6 +5,7 @@ import {
   listExpiryRules,
   listFindingRules,
   listFreshnessRules,
+  partlyCheckedRule,
   type RuleScope,
   unreadClusterRule,
 } from "./alerts/check-rules.ts";
@@ -58,7 +59,7 @@ function listRules(form: RulesForm): readonly AlertRule[] {
     ...listInClusterRules(scope),
     ...listFindingRules(scope),
     ...listFreshnessRules(scope),
-    ...(form === "check" ? [unreadClusterRule] : daemonRules),
+    ...(form === "check" ? [unreadClusterRule, partlyCheckedRule] : daemonRules),
   ];
   return form.endsWith("per-cluster") ? toPerClusterRules(rules) : rules;
 }

@@ -24,6 +24,7 @@ export const metricHelp = {
   perennial_unchecked_items: "Number of items inside the cluster that could not be checked",
   perennial_omitted_items:
     "Number of certificates or callers inside the cluster that exceed the limit of exported series",
+  perennial_coverage_gaps: "Number of findings that report something that could not be checked",
   perennial_findings: "Number of findings in the last check",
   perennial_check_timestamp_seconds: "Time of the last check, as a Unix timestamp",
   perennial_cluster_file_up: "Whether the cluster file could be loaded and checked",

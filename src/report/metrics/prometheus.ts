@@ -1,6 +1,7 @@
 // Renders `check` as metrics for node_exporter's textfile collector. Names and labels follow enix/x509-certificate-exporter,
 // so that its dashboard and rules work unchanged. The labels `cluster` and `node` and the `perennial_*` metrics
 // are additions.
+import { listCoverageGaps } from "../../core/checks/coverage-gaps.ts";
 import { type Address, resolveAddress } from "../../core/model/address.ts";
 import type {
   AuthorityRow,
@@ -8,6 +9,7 @@ import type {
   CheckResult,
   StoredState,
 } from "../../core/model/checks/check.ts";
+import { groupBy } from "../../core/model/group-by.ts";
 import { isExpired } from "../../core/model/pki/validity.ts";
 import { listAlertedCertificates, listInClusterSamples, summarizeInCluster } from "./in-cluster-metrics.ts";
 import {
@@ -63,6 +65,7 @@ export function renderPrometheus(
       rows.flatMap(({ row: { state }, labels }): readonly Sample[] => (isUnread(state) ? [[labels, 1]] : [])),
     ],
     ...inCluster,
+    ["perennial_coverage_gaps", results.flatMap(gapSamples)],
     ["perennial_findings", results.flatMap(findingSamples)],
     ["perennial_check_timestamp_seconds", results.map(({ cluster }) => [{ cluster }, inSeconds(at)])],
     ["perennial_cluster_file_up", unread.map(({ path }) => [{ path }, 0])],
@@ -74,6 +77,15 @@ export function renderPrometheus(
 
 export function isUnread(state: StoredState): boolean {
   return state === "broken" || state === "unreadable";
+}
+
+/** Counts the required and the optional gaps. A complete check has no sample. */
+export function gapSamples({
+  cluster,
+  findings,
+}: Pick<CheckResult, "cluster" | "findings">): readonly Sample[] {
+  const groups = groupBy(listCoverageGaps(findings), ({ isRequired }) => String(isRequired));
+  return [...groups].map(([required, gaps]) => [{ cluster, required }, gaps.length]);
 }
 
 export function findingSamples({

@@ -69,8 +69,12 @@ async function checkWithoutNodes(
     worst: findWorstSeverity(findings),
     skippedNodes: target.skippedNodes,
   };
+  const acceptsUncheckedBackends = target.file?.acceptsUncheckedBackends === true;
   const input = { target, facts: null, withinMs: request.withinMs };
-  return withInCluster(await withNextStep(runs, input), checkInCluster(facts, request));
+  return withInCluster(
+    await withNextStep(runs, input),
+    checkInCluster(facts, { ...request, acceptsUncheckedBackends }),
+  );
 }
 
 /** Adds the unfinished repairs of another cluster to the result of a node. */

@@ -1,5 +1,6 @@
 // Implements `diagnose` for one node: reads logs and combines them with the node's certificate data, if there is any.
 import { check } from "../../../core/checks/check.ts";
+import { isCoverageGap } from "../../../core/checks/coverage-gaps.ts";
 import { diagnose } from "../../../core/checks/diagnose/diagnose.ts";
 import { adminFile, type NodeKnowledge } from "../../../core/checks/diagnose/knowledge.ts";
 import { chooseOverallStep } from "../../../core/checks/diagnose/steps.ts";
@@ -72,6 +73,7 @@ export async function diagnoseLogs(
     ...(known.node && adminFile(known.node)),
     sources,
     unread,
+    ...(node && { unchecked: node.findings.filter(isCoverageGap) }),
     lines: tally.lines,
     diagnoses,
     next: chooseOverallStep(diagnoses, known.node),

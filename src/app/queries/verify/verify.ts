@@ -84,8 +84,9 @@ function verifyNodes(target: Target, request: VerifyRequest): Promise<VerifyResu
     const { inCluster, api } = health;
     // If the nodes could not be listed either, the API is down or this is a worker, which the findings above already cover.
     const isShown = inCluster !== null && (inCluster.isRead || hasListedNodes(api.sweep.answer));
+    const options = { withinMs, acceptsUncheckedBackends: target.cluster?.acceptsUncheckedBackends === true };
     return {
-      check: isShown ? withInCluster(ofNodes, checkInCluster(inCluster.facts, request)) : ofNodes,
+      check: isShown ? withInCluster(ofNodes, checkInCluster(inCluster.facts, options)) : ofNodes,
       proofs,
     };
   });

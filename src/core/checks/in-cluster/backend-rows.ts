@@ -6,7 +6,13 @@ import { distinctBy } from "../../model/distinct.ts";
 import type { UncheckedItem } from "../../model/plan/stage.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { isSignedBy } from "../../pki/verify.ts";
-import { callersInScope, findOutage, listMissingSecrets, needsOperator } from "./backend-state.ts";
+import {
+  callersInScope,
+  findOutage,
+  isVerified,
+  listMissingSecrets,
+  needsOperator,
+} from "./backend-state.ts";
 import { certificateRow } from "./certificate-row.ts";
 import type { BackendDiagnosis, CallerDiagnosis } from "./diagnosis.ts";
 import { severityOfEffects } from "./effects.ts";
@@ -85,11 +91,6 @@ export function listFailedProbes(diagnoses: readonly BackendDiagnosis[]): readon
     });
   });
   return distinctBy(items, ({ what, isRequired }) => `${what} ${isRequired}`);
-}
-
-/** Checks whether the API server ever verifies a certificate on behalf of this caller. */
-function isVerified({ caller, effect }: CallerDiagnosis, { backend }: BackendDiagnosis): boolean {
-  return effect.code !== "none" && !caller.skipsVerification && backend.state !== "missing";
 }
 
 export function backendCertificateRows(

@@ -58,3 +58,8 @@ export function needsOperator(
     ? !isReloading(diagnosis, facts.at)
     : findRenewalState(diagnosis, certificate, facts) !== "on-time";
 }
+
+/** Checks whether the API server ever verifies a certificate on behalf of this caller. */
+export function isVerified({ caller, effect }: CallerDiagnosis, { backend }: BackendDiagnosis): boolean {
+  return effect.code !== "none" && !caller.skipsVerification && backend.state !== "missing";
+}

@@ -13,6 +13,13 @@ import { rankEffect } from "./effects.ts";
 import type { InClusterFacts } from "./facts.ts";
 import { storedFindings, storedRows } from "./stored-findings.ts";
 import { suspendedFindings } from "./suspended-findings.ts";
+import { uncheckedBackendFindings } from "./unchecked-backends.ts";
+
+export interface InClusterOptions {
+  readonly withinMs: number;
+  /** True if the cluster file accepts backends whose certificate cannot be read. */
+  readonly acceptsUncheckedBackends?: boolean;
+}
 
 const worstFirst: readonly Severity[] = ["critical", "warning", "info"];
 
@@ -22,7 +29,7 @@ const worstFirst: readonly Severity[] = ["critical", "warning", "info"];
  */
 export function evaluateInCluster(
   facts: InClusterFacts,
-  options: { readonly withinMs: number },
+  options: InClusterOptions,
   diagnoses: readonly BackendDiagnosis[] = diagnoseBackends(facts),
 ): InClusterResult {
   const { connection, scope, csrs, at } = facts;
@@ -35,6 +42,7 @@ export function evaluateInCluster(
     ...backendFindings(diagnoses, facts, options).toSorted((a, b) => rankByEffect(a) - rankByEffect(b)),
     ...storedFindings(facts, stored, options),
     ...csrFindings(csrs, at),
+    ...uncheckedBackendFindings(diagnoses, unchecked, options.acceptsUncheckedBackends === true),
     ...access.filter(({ code }) => code === "in-cluster-not-checked"),
   ];
   return {

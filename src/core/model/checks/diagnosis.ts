@@ -10,7 +10,7 @@ import type { Reason } from "../reason.ts";
 import type { UnreadableInput } from "../unreadable-input.ts";
 import type { Attribution } from "./attribution.ts";
 import type { Explanation, LineFault } from "./explanation.ts";
-import type { FindingCode } from "./finding.ts";
+import type { FindingCode, AnyFinding } from "./finding.ts";
 import type { Renewal, RepairFilesStep } from "./next-step.ts";
 import type { ApiOutage } from "./outage.ts";
 
@@ -541,6 +541,8 @@ export interface DiagnoseResult {
   readonly sources: readonly string[];
   /** Logs that exist but could not be read. */
   readonly unread: readonly { readonly source: string; readonly reason: Reason }[];
+  /** The findings about the parts of the node that could not be checked. */
+  readonly unchecked?: readonly AnyFinding[];
   readonly lines: number;
   /** Ordered by priority, most urgent first. */
   readonly diagnoses: readonly Diagnosis[];

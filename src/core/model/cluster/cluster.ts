@@ -57,6 +57,8 @@ export interface Cluster {
   readonly api?: KubeconfigSelection;
   /** Set for a file with only a kubeconfig: the part of the cluster that is checked. */
   readonly scope?: InClusterScope;
+  /** Set if a webhook or aggregated API whose certificate cannot be read is only a note. */
+  readonly acceptsUncheckedBackends?: true;
   /** Objects in the cluster's Kubernetes API that hold certificate copies, and are updated when the nodes are renewed. */
   readonly copies?: readonly ObjectName[];
   /** The TKEStack management cluster that stores this cluster's ClusterCredential. */

@@ -1,6 +1,6 @@
 // Evaluates the inside of a cluster, and runs the planner so that only an accepted repair is advised (ADR 0029). Pure.
 import { diagnoseBackends } from "../../checks/in-cluster/diagnose-backends.ts";
-import { evaluateInCluster } from "../../checks/in-cluster/evaluate.ts";
+import { evaluateInCluster, type InClusterOptions } from "../../checks/in-cluster/evaluate.ts";
 import type { InClusterFacts } from "../../checks/in-cluster/facts.ts";
 import type { AcceptedRepair, BackendRemedy } from "../../model/checks/backend-findings.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
@@ -11,10 +11,7 @@ import type { RepairRefusal } from "../../model/plan/repair.ts";
 import { planRepair } from "./plan-repair.ts";
 
 /** Returns the complete result for `check`, `verify` and the daemon. */
-export function checkInCluster(
-  facts: InClusterFacts,
-  options: { readonly withinMs: number },
-): InClusterResult {
+export function checkInCluster(facts: InClusterFacts, options: InClusterOptions): InClusterResult {
   const diagnoses = diagnoseBackends(facts);
   const result = evaluateInCluster(facts, options, diagnoses);
   const tryRepair: TryRepair = (target) => {

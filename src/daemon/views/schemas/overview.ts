@@ -45,6 +45,12 @@ export const clusterRowSchema = describe(
     labels: describe(v.record(v.string(), v.string()), "The labels in the cluster file."),
     standing: legacyStatusSchema,
     status: clusterStatusSchema,
+    isPartlyChecked: v.exactOptional(
+      describe(
+        v.literal(true),
+        "Set if the scan found no problem, but could not check everything. `status` is then `unreachable` if that needs attention, and otherwise `healthy`.",
+      ),
+    ),
     headline: text("The reason for the status, in one sentence."),
     detail: text("The consequence or further explanation; may be empty."),
     command: optionalText("The command for the next step."),

@@ -45,7 +45,8 @@ export function sendCalls(reader: ApiReader, callers: readonly ParsedCaller[]): 
   return Promise.all(callers.map((one) => first.get(one) ?? send(one)));
 }
 
-async function sendCall({ client, signal }: ApiReader, { ref }: Caller, path: string): Promise<CallResult> {
+async function sendCall(reader: ApiReader, { ref }: Caller, path: string): Promise<CallResult> {
+  const { client, signal } = reader;
   const isConversion = ref.kind === "conversion";
   try {
     const response = await client.get(path, { signal, deadlineMs: getDeadlineMs("backendCall") });
@@ -57,9 +58,12 @@ async function sendCall({ client, signal }: ApiReader, { ref }: Caller, path: st
     if (!isAppError(error)) throw error;
     const status = refusalStatus(error);
     // Every user may read discovery documents, so a 403 for an aggregated API comes from its backend.
-    const isRejectedEarly = status === 429 || (status === 403 && isConversion);
+    if (status === 403 && isConversion) return notSent;
     if (isAppError(error, "endpoint-unreachable") && error.params.reason === "timeout") return timedOut;
-    if (isRejectedEarly || status === null) return notSent;
+    if (status === 429 || status === null) {
+      reader.record({ what: ref.object.name, reason: toFailureReason(error) });
+      return notSent;
+    }
     // A conversion webhook can quote the object, which may hold a private key.
     return { state: "failed", message: mapReasonText(toFailureReason(error), withoutValues) };
   }

@@ -51,6 +51,9 @@ export const check = {
   kubeletEmbedded: "(embedded: not rotated)",
   unmanaged: "(none)",
   outsideKubeadm: "(renewable; not listed by kubeadm)",
+  partlyChecked: "Partly checked, with no problems in the checked part",
+  notChecked: (items: string, more: number) =>
+    `Partly checked. Not checked: ${items}${more > 0 ? ` and ${more} more` : ""}`,
   allWell: (certificates: number, authorities: number, node: string, at: number) =>
     `no problems found: ${counted(certificates, "certificate")} and ${counted(authorities, "CA")} on ${node} as of ${formatDate(at)}`,
   firstEnd: (name: string, notAfter: number, residual: string) =>

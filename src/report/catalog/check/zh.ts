@@ -33,6 +33,8 @@ export const check: typeof english = {
   kubeletEmbedded: "（内嵌，不会轮换）",
   unmanaged: "（无）",
   outsideKubeadm: "（可续期；不在 kubeadm 的列表中）",
+  partlyChecked: "仅完成部分检查，已检查的部分未发现问题",
+  notChecked: (items, more) => `仅完成部分检查。未检查：${items}${more > 0 ? `，另有 ${more} 项` : ""}`,
   allWell: (certificates, authorities, node, at) =>
     `未发现问题：${node} 上共 ${certificates} 个证书、${authorities} 个 CA（截至 ${formatDateIso(at)}）`,
   firstEnd: (name, notAfter, residual) => `；最早到期的是 ${name}，${formatDateIso(notAfter)}（${residual}）`,

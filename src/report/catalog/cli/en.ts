@@ -138,6 +138,9 @@ export const cliEn = {
     if (files > 0) return `Done: ${files} ${files === 1 ? "file" : "files"} updated and ${where}.`;
     return isLive ? `Done: no file needed to change; ${where}.` : `Done: 0 files updated and ${where}.`;
   },
+  unverifiedProcesses: (names: string) => `Not verified, because no health check applies: ${names}.`,
+  unverifiedWrite:
+    "Writes to the API were not verified, because no node has both a working API server and a usable admin kubeconfig.",
   stopping: (signal: string) =>
     `${signal}: stopping at the next safe point. A second signal exits immediately; use resume or rollback afterwards`,
   planRoot: (root: string) =>

@@ -105,6 +105,8 @@ export const cliZh: typeof cliEn = {
     if (files > 0 || !isLive) return `完成：运行 ${run} 更新了 ${files} 个文件，并${where}。`;
     return `完成：运行 ${run} 无需改动文件，${where}。`;
   },
+  unverifiedProcesses: (names) => `以下进程没有适用的健康检查，未经验证：${names}。`,
+  unverifiedWrite: "未验证 API 写入，因为没有节点同时具备正常的 API 服务器和可用的管理员 kubeconfig。",
   stopping: (signal) =>
     `收到 ${signal}：将在下一个安全点停止。再次收到信号则立即退出，之后请执行 resume 或 rollback`,
   planRoot: (root) => `该计划是为根目录 ${root} 生成的，将在该目录下执行`,

@@ -2,7 +2,7 @@
 import type { OperationRequest } from "../../../core/model/plan/operation-request.ts";
 import type { Language } from "../../language.ts";
 
-/** The main reason for a cluster's status. Timestamps are in ms since the epoch. */
+/** The main reason for a cluster's status. Timestamps are in ms since the epoch. `isPartial` is set if the scan has optional gaps. */
 export type ClusterStatusReason =
   /** Stored certificates have expired. `hasLater` is set if some expired after the day of `at`. */
   | { readonly code: "ended"; readonly count: number; readonly at: number; readonly hasLater?: true }
@@ -25,28 +25,31 @@ export type ClusterStatusReason =
   | { readonly code: "held"; readonly by: string; readonly since: number }
   | { readonly code: "renewing"; readonly done: number; readonly nodes: number }
   | { readonly code: "operating"; readonly request: OperationRequest }
-  /** The API responds, but the webhook configurations could not be listed. */
-  | { readonly code: "not-inspected" }
+  /** Something that the status depends on could not be checked. */
+  | { readonly code: "partly-checked"; readonly area: "nodes" | "api" }
   | { readonly code: "undoing" }
   /** A run has ended, and the scan that verifies its result is pending. */
   | { readonly code: "verifying" }
   /** The last scan is too old, or predates a change of the cluster file. */
   | { readonly code: "scan-outdated"; readonly at: number }
   /** No certificate is due, and the daemon renews none of them. */
-  | { readonly code: "valid-until"; readonly at: number }
+  | { readonly code: "valid-until"; readonly at: number; readonly isPartial?: true }
   /** The cluster could not be scanned. The detail `said` has the error message. */
   | { readonly code: "no-answer"; readonly since: number }
-  | { readonly code: "health-unknown"; readonly nodes: readonly string[] }
   | { readonly code: "node-silent"; readonly nodes: readonly string[] }
   | { readonly code: "file-broken"; readonly path: string }
   | { readonly code: "not-read-yet" }
-  | { readonly code: "renews-itself"; readonly at: number; readonly endsAt: number }
-  | { readonly code: "asks-later"; readonly at: number; readonly endsAt: number }
+  | {
+      readonly code: "renews-itself";
+      readonly at: number;
+      readonly endsAt: number;
+      readonly isPartial?: true;
+    }
+  | { readonly code: "asks-later"; readonly at: number; readonly endsAt: number; readonly isPartial?: true }
   | { readonly code: "no-certificates" };
 
 export type ClusterStatusDetail =
   | { readonly code: "pods-go-on" }
-  | { readonly code: "partly-checked" }
   /** Certificates have expired, but the control plane works without them. */
   | { readonly code: "not-in-use" }
   | { readonly code: "restart-only" }

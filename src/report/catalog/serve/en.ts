@@ -5,6 +5,8 @@ import { localTime } from "../../local-time.ts";
 import type { MessagesOf } from "../types.ts";
 import type { ClusterStatusDetail, ClusterStatusReason } from "./cluster-status.ts";
 
+const verdict = (isPartial = false): string => (isPartial ? "Partly checked." : "Healthy.");
+
 const certificates = (count: number): string => (count === 1 ? "1 certificate" : `${count} certificates`);
 
 /** Returns the messages for status reasons. Times are formatted relative to `now`. */
@@ -46,25 +48,24 @@ const reasons = (now: number): MessagesOf<ClusterStatusReason> => {
       nodes < 2 ? "Renewal in progress." : `Renewal in progress: ${done} of ${nodes} nodes completed.`,
     verifying: () => "The run has ended. Scanning the cluster.",
     "scan-outdated": ({ at }) => `The last scan, ${when(at)}, is out of date.`,
-    "valid-until": ({ at }) => `Healthy. The first certificate expires on ${day(at)}.`,
+    "valid-until": ({ at, isPartial }) =>
+      `${verdict(isPartial)} The first certificate expires on ${day(at)}.`,
     operating: ({ request }) => `In progress: ${operationTitle(request)}.`,
-    "not-inspected": () => "The webhooks could not be checked.",
+    "partly-checked": () => verdict(true),
     undoing: () => "Rollback in progress.",
     "no-answer": ({ since }) => `No response since ${moment(since)}.`,
-    "health-unknown": ({ nodes }) => `Health unknown: SSH forwarding is refused on ${nodes.join(", ")}.`,
     "node-silent": ({ nodes }) => `No response from ${nodes.join(", ")}.`,
     "file-broken": () => "The cluster file is invalid.",
     "not-read-yet": () => "Not scanned yet.",
-    "renews-itself": ({ at }) => `Healthy. Renews automatically on ${day(at)}.`,
-    "asks-later": ({ at, endsAt }) =>
-      `Healthy. Certificates expire on ${day(endsAt)}. No action is needed until ${day(at)}.`,
+    "renews-itself": ({ at, isPartial }) => `${verdict(isPartial)} Renews automatically on ${day(at)}.`,
+    "asks-later": ({ at, endsAt, isPartial }) =>
+      `${verdict(isPartial)} Certificates expire on ${day(endsAt)}. No action is needed until ${day(at)}.`,
     "no-certificates": () => "No certificates were found.",
   };
 };
 
 const details = (now: number): MessagesOf<ClusterStatusDetail> => ({
   "pods-go-on": () => "Existing pods keep running. kubectl and new pods may fail.",
-  "partly-checked": () => "Some objects or pods could not be checked. The findings list them.",
   "not-in-use": () => "The control plane is not affected. Clients that use an expired certificate fail.",
   "restart-only": () => "The certificates are valid; the processes only need a restart.",
   "not-selected": () =>
@@ -290,6 +291,8 @@ export const serveEn = {
     unreachable: (count: number) => `${count} ${count === 1 ? "cluster is" : "clusters are"} unreachable`,
     running: (count: number) => `${count} ${count === 1 ? "cluster is" : "clusters are"} being updated`,
     unknown: (count: number) => `the state of ${count} ${count === 1 ? "cluster" : "clusters"} is unknown`,
+    partlyChecked: (count: number) =>
+      `${count} ${count === 1 ? "cluster is" : "clusters are"} partly checked`,
     notLoaded: "The clusters cannot be loaded",
     join: (parts: readonly string[]) => parts.join(", ").replace(/^the /, "The "),
     next: (name: string, at: number, now: number) =>

@@ -4,6 +4,8 @@ import type { OperationRequest } from "../../../core/model/plan/operation-reques
 import { localTime } from "../../local-time.ts";
 import type { serveEn } from "./en.ts";
 
+const verdict = (isPartial = false): string => (isPartial ? "仅完成部分检查。" : "集群健康。");
+
 export const serveZh: typeof serveEn = {
   listening: (url) => `仪表板地址：${url}。按 Ctrl-C 停止守护进程，进行中的运行不受影响。`,
   reasons: (now) => {
@@ -36,23 +38,22 @@ export const serveZh: typeof serveEn = {
         nodes < 2 ? "正在续期。" : `正在续期：${nodes} 个节点中 ${done} 个已完成。`,
       verifying: () => "运行已结束，正在扫描集群。",
       "scan-outdated": ({ at }) => `上次扫描（${moment(at)}）的结果已过时。`,
-      "valid-until": ({ at }) => `集群健康。最早的证书将于 ${day(at)}到期。`,
+      "valid-until": ({ at, isPartial }) => `${verdict(isPartial)}最早的证书将于 ${day(at)}到期。`,
       operating: ({ request }) => `正在执行：${operationTitle(request)}。`,
-      "not-inspected": () => "无法检查 Webhook。",
+      "partly-checked": () => verdict(true),
       undoing: () => "正在回滚。",
       "no-answer": ({ since }) => `自 ${moment(since)} 起无响应。`,
-      "health-unknown": ({ nodes }) => `健康状态未知：${nodes.join("、")} 拒绝 SSH 转发。`,
       "node-silent": ({ nodes }) => `${nodes.join("、")} 无响应。`,
       "file-broken": () => "集群文件有错误。",
       "not-read-yet": () => "尚未扫描。",
-      "renews-itself": ({ at }) => `集群健康。${day(at)}自动续期。`,
-      "asks-later": ({ at, endsAt }) => `集群健康。证书将于 ${day(endsAt)}到期，${day(at)}之前无需操作。`,
+      "renews-itself": ({ at, isPartial }) => `${verdict(isPartial)}${day(at)}自动续期。`,
+      "asks-later": ({ at, endsAt, isPartial }) =>
+        `${verdict(isPartial)}证书将于 ${day(endsAt)}到期，${day(at)}之前无需操作。`,
       "no-certificates": () => "没有找到证书。",
     };
   },
   details: (now) => ({
     "pods-go-on": () => "运行中的 Pod 不受影响；kubectl 和新建 Pod 可能失败。",
-    "partly-checked": () => "部分对象或 Pod 无法检查，详见检查结果。",
     "not-in-use": () => "控制平面不受影响；使用过期证书的客户端会失败。",
     "restart-only": () => "证书有效，只需重启进程。",
     "not-selected": () => "守护进程不会更新这些证书副本。处理方法见检查结果。",
@@ -235,6 +236,7 @@ export const serveZh: typeof serveEn = {
     unreachable: (count) => `${count} 个集群无法连接`,
     running: (count) => `${count} 个集群正在更新`,
     unknown: (count) => `${count} 个集群状态未知`,
+    partlyChecked: (count) => `${count} 个集群仅完成部分检查`,
     notLoaded: "无法加载集群",
     join: (parts) => parts.join("，"),
     next: (name, at, now) => `最早到期：${name}，${localTime(now, "zh").day(at)}。`,

@@ -63,6 +63,9 @@ export const storedCertificatesAdvice = {
     "access-certificate-expired": ({ params }) => adviseAccess(params.role),
     "access-certificate-expiring": ({ params }) => adviseAccess(params.role),
     "api-inaccessible": ({ params, tool }) => adviseFailure(params.failure, tool),
+    "backend-not-checked": ({ params }) => [
+      note(params.isForbidden ? "allow-reading-backends" : "check-backends-again"),
+    ],
     "in-cluster-not-checked": ({ params, tool }) => [
       params.isForbidden
         ? run("list-permissions", kubectlCommand(tool, null, ["auth", "can-i", "--list"]))

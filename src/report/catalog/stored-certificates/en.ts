@@ -104,6 +104,18 @@ export const storedCertificatesWords = {
         "compare-clock-with-cluster": "compare this machine's clock with the clocks of the control plane",
       },
     },
+    "backend-not-checked": {
+      meaning:
+        "The certificate of a webhook or an aggregated API was read neither from a Secret nor from a pod. It is a warning unless the cluster file sets `acceptUncheckedBackends`.",
+      message: ({ params: p }) =>
+        `the serving certificate of ${list(p.backends, p.count)} was read neither from a Secret nor from a pod (${p.isForbidden ? "this user lacks permission" : p.reason}), so its expiry would go unnoticed`,
+      actions: {
+        "allow-reading-backends":
+          "grant this user the ClusterRole perennial-port-forward in addition to a reader role, or set acceptUncheckedBackends: true in the cluster file",
+        "check-backends-again":
+          "resolve the cause and repeat the check, or set acceptUncheckedBackends: true in the cluster file",
+      },
+    },
     "in-cluster-not-checked": {
       meaning: "Some resources or pods could not be read, for example because a permission is missing.",
       message: ({ params: p }) =>

@@ -169,3 +169,16 @@ export const unreadClusterRule: AlertRule = {
   },
   description: [showCause, String.raw`perennial check -f '{{ reReplaceAll "'" "'\\''" $labels.path }}'`],
 };
+
+/** The daemon has `PerennialClusterUnreachable` instead. */
+export const partlyCheckedRule: AlertRule = {
+  alert: "PerennialPartlyChecked",
+  expr: 'perennial_coverage_gaps{required="true"} > 0',
+  for: "1h",
+  severity: "warning",
+  summary: {
+    en: "Cluster {{ $labels.cluster }} is only partly checked, so an expired certificate may go unnoticed",
+    zh: "集群 {{ $labels.cluster }} 仅完成部分检查，证书过期可能无法被发现",
+  },
+  description: [showCause, "perennial check"],
+};

@@ -131,8 +131,8 @@ const statusRules: readonly AlertRule[] = [
     for: "1h",
     severity: "warning",
     summary: {
-      en: "The scans of cluster {{ $labels.cluster }} have been incomplete for an hour: a node is unreachable, or the webhooks cannot be listed",
-      zh: "集群 {{ $labels.cluster }} 的扫描已连续一小时不完整：有节点无法连接，或无法列出 Webhook",
+      en: "The scans of cluster {{ $labels.cluster }} have been incomplete for an hour: a node, a component or a webhook cannot be checked",
+      zh: "集群 {{ $labels.cluster }} 的扫描已连续一小时不完整：有节点、组件或 Webhook 无法检查",
     },
     description: [showCause, tool("verify")],
   },

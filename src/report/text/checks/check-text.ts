@@ -14,6 +14,7 @@ import { type FindingContext, type FindingGroup, renderFindingGroups } from "./f
 import { coverageLines } from "./in-cluster-summary.ts";
 import { inClusterTables } from "./in-cluster-tables.ts";
 import { nextStepLines } from "./next-step-text.ts";
+import { gapLines } from "./unchecked-text.ts";
 
 /** Renders the complete output of `check`, with a trailing newline. */
 export function renderCheck(result: CheckResult, options: CheckTextOptions): string {
@@ -42,12 +43,12 @@ export function inClusterParts({ inCluster, at }: CheckResult, options: CheckTex
   return inCluster === undefined ? [] : inClusterTables(inCluster, { ...options, at });
 }
 
-/** Renders what the check inside the cluster covered. Each line ends with a newline. */
+/** Renders what the check inside the cluster covered, and what could not be checked. Each line ends with a newline. */
 export function renderCoverage(
   result: CheckResult,
   { lang, width = Number.POSITIVE_INFINITY }: CheckTextOptions,
 ): string {
-  return coverageLines(result, lang)
+  return [...coverageLines(result, lang), ...gapLines(result, lang)]
     .map((line) => `${wrapText(line, width)}\n`)
     .join("");
 }

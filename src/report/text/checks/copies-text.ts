@@ -44,5 +44,6 @@ export function copiesToJson({ at, holdings, unread, apiSkipped }: CopiesResult)
     })),
     unread,
     isApiSearched: apiSkipped === undefined,
+    ...(apiSkipped?.reason && { apiFailure: apiSkipped.reason }),
   };
 }

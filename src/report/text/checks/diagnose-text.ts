@@ -14,12 +14,14 @@ import { type DiagnoseMessages, diagnoseMessages } from "../../diagnose-messages
 import { prepareForDisplay } from "../../display-data.ts";
 import { flags } from "../../flags.ts";
 import type { Language } from "../../language.ts";
+import { messagesFor } from "../../messages.ts";
 import { shellQuote } from "../../shell.ts";
 import { isUnderSudo } from "../../sudo.ts";
 import { plainTool, rootArguments, toolCommand } from "../../tool-command.ts";
 import { type Paint, type Style, painter } from "../color.ts";
 import { wrapText } from "../wrap.ts";
 import { locateStep } from "./diagnose-place.ts";
+import { renderFindingGroups } from "./finding-text.ts";
 
 export interface DiagnoseTextOptions {
   readonly lang: Language;
@@ -61,16 +63,21 @@ export function renderDiagnoses(result: DiagnoseResult, options: DiagnoseTextOpt
   const safe = prepareForDisplay(result, options.lang);
   const context = createContext(result, options);
   const { messages } = context;
+  const gaps = describeGaps(result, options.lang).flatMap((line) =>
+    physical(wrapText(line, context.width, "  ")),
+  );
+  const isPartial = gaps.length + safe.unread.length > 0;
   const head = [
     messages.heading(safe.node, safe.sources.length, safe.lines),
     ...(safe.reach === undefined ? [] : [messages.logsThere(sshCommand(safe.reach))]),
     ...unreadLines(safe, messages),
+    ...gaps,
   ];
   const availableLines = maxLines - head.length - closingLines;
   return [
     ...head,
     ...(safe.diagnoses.length === 0
-      ? ["", messages.nothing]
+      ? ["", isPartial ? messagesFor(options.lang).check.partlyChecked : messages.nothing]
       : fitDiagnoses(safe.diagnoses, availableLines, context)),
     "",
     cliMessages(options.lang).nothingChanged,
@@ -185,6 +192,13 @@ function fitDiagnoses(
 
 function physical(line: string): readonly string[] {
   return line.split("\n");
+}
+
+/** Returns what could not be checked on the node, and why. */
+function describeGaps({ unchecked = [], at, root }: DiagnoseResult, lang: Language): readonly string[] {
+  return renderFindingGroups(unchecked, { at, root, nodes: [] }, lang)
+    .slice(0, maxUnread)
+    .map(({ sentence }) => sentence);
 }
 
 function unreadLines({ unread }: Worded<DiagnoseResult>, messages: DiagnoseMessages): readonly string[] {

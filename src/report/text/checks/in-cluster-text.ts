@@ -1,4 +1,5 @@
 // Renders the output of `check` and the overview for a cluster that was checked with only a kubeconfig.
+import { isCoverageGap } from "../../../core/checks/coverage-gaps.ts";
 import type { CheckResult } from "../../../core/model/checks/check.ts";
 import type { Severity } from "../../../core/model/checks/finding.ts";
 import { cliMessages } from "../../cli-messages.ts";
@@ -7,7 +8,7 @@ import { messagesFor } from "../../messages.ts";
 import { painter, severityStyles } from "../color.ts";
 import { wrapText } from "../wrap.ts";
 import type { CheckTextOptions } from "./check-tables.ts";
-import { inClusterParts, renderFindings, renderNextStep } from "./check-text.ts";
+import { inClusterParts, renderCoverage, renderFindings, renderNextStep } from "./check-text.ts";
 import { renderFindingGroups, toolForContext } from "./finding-text.ts";
 import { coverageLines } from "./in-cluster-summary.ts";
 
@@ -31,7 +32,8 @@ export function renderKubeconfigCheck(result: CheckResult, options: CheckTextOpt
     `${words.cluster(context && safeText(context), safeText(server))}\n`,
     ...inClusterParts(result, options),
     renderFindings(result, options),
-    wrapLines([...coverageLines(result, lang), summary], options) +
+    renderCoverage(result, options) +
+      wrapLines([summary], options) +
       (renderNextStep(result, options) || listAll),
   ]
     .filter((part) => part !== "")
@@ -45,16 +47,17 @@ export function renderKubeconfigOverview(result: CheckResult, options: CheckText
   const { bare, nothingChanged } = cliMessages(lang);
   const context = { ...result, targetArgs };
   const { critical, warning } = countFindings(result);
+  const healthy = result.findings.some(isCoverageGap)
+    ? messagesFor(lang).check.partlyChecked
+    : painter(color)("green", words.healthy);
   const head =
     critical + warning === 0
-      ? painter(color)("green", words.healthy)
+      ? healthy
       : painter(color)(
           severityStyles[critical > 0 ? "critical" : "warning"],
           words.problems(critical, warning),
         );
-  const relevant = result.findings.filter(
-    ({ severity, code }) => severity !== "info" || code === "in-cluster-not-checked",
-  );
+  const relevant = result.findings.filter((finding) => finding.severity !== "info" || isCoverageGap(finding));
   const sentences = renderFindingGroups(relevant.slice(0, maxOverviewFindings), context, lang).map(
     ({ sentence }) => wrapText(`  ${sentence}`, width, "    "),
   );

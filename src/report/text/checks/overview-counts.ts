@@ -8,6 +8,7 @@ import { painter, severityStyles } from "../color.ts";
 /** Findings about runs, nodes and processes. They do not mean that a certificate is expired or unusable. */
 const noCertificate: ReadonlySet<AnyFinding["code"]> = new Set([
   "api-inaccessible",
+  "backend-not-checked",
   "clock-ahead",
   "in-cluster-not-checked",
   "rotation-change-missing",

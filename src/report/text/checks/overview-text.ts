@@ -1,4 +1,5 @@
 // Renders the one-screen overview that `perennial` prints without a command.
+import { isCoverageGap } from "../../../core/checks/coverage-gaps.ts";
 import { sortImpacts } from "../../../core/checks/diagnose/impact.ts";
 import type { CheckResult } from "../../../core/model/checks/check.ts";
 import type { Diagnosis } from "../../../core/model/checks/diagnosis.ts";
@@ -61,8 +62,7 @@ export function renderOverview(
   ];
   // A healthy result also lists what was not checked.
   const urgent = result.findings.filter(
-    ({ severity, code }) =>
-      severity !== "info" || (heads.length === 0 && (code === "external-etcd" || code === "manager-unread")),
+    (finding) => finding.severity !== "info" || (heads.length === 0 && isCoverageGap(finding)),
   );
   const width = options.width ?? Number.POSITIVE_INFINITY;
   const lines = renderFindingGroups(urgent, context, options.lang).map(({ sentence }) =>
@@ -82,12 +82,12 @@ export function renderOverview(
     result.inCluster === undefined
       ? notVerifiedLine(tool, options.lang)
       : messagesFor(options.lang).inClusterCheck.processesNotChecked(tool("verify"));
+  const healthy = result.findings.some(isCoverageGap)
+    ? messagesFor(options.lang).check.partlyChecked
+    : paint("green", messages.bare.well);
   const isClockOnlySuspect = clock.every(({ step }) => step.code === "compare-clock");
   return [
-    messages.bare.head(
-      heads.length === 0 ? [paint("green", messages.bare.well)] : heads,
-      result.nodes.map(safeText),
-    ),
+    messages.bare.head(heads.length === 0 ? [healthy] : heads, result.nodes.map(safeText)),
     // If the clock is only suspect, a finding already shows this evidence.
     ...clock.flatMap(({ evidence }) =>
       (isClockOnlySuspect ? [] : evidence).map((one) =>

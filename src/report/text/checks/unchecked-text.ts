@@ -1,9 +1,35 @@
-// Renders the lines that state what was not checked, for a command that found no problems.
+// Renders the lines that state what was not checked.
+import { listCoverageGaps } from "../../../core/checks/coverage-gaps.ts";
+import type { CheckResult } from "../../../core/model/checks/check.ts";
+import { distinct } from "../../../core/model/distinct.ts";
 import { cliMessages } from "../../cli-messages.ts";
 import { clusterFileCommands } from "../../commands/cluster-file.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
 import { remoteTool, type Tool } from "../../tool-command.ts";
+import { namesOnNodes } from "../names-on-nodes.ts";
+
+const maxItems = 8;
+
+/** Returns the line that names what could not be checked, or no line. The findings state the causes. */
+export function gapLines(
+  { findings, nodes }: Pick<CheckResult, "findings" | "nodes">,
+  lang: Language,
+): readonly string[] {
+  const { check } = messagesFor(lang);
+  const all = listCoverageGaps(findings).flatMap(({ finding, area, items }) =>
+    items.map((name) => ({ name, node: area === "api" ? "" : finding.node })),
+  );
+  if (all.length === 0) return [];
+  const names = distinct(all.map(({ name }) => name));
+  const shown = new Set(names.slice(0, maxItems));
+  const items = namesOnNodes(
+    all.filter(({ name }) => shown.has(name)),
+    nodes,
+    { list: check.comma, on: check.onNodes },
+  );
+  return [check.notChecked(items, names.length - shown.size)];
+}
 
 /**
  * Returns the notice that the cluster's other nodes were not checked, with the commands that run Perennial with `args` on all
