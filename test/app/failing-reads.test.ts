@@ -171,3 +171,10 @@ it("still advises the renewal of expired certificates if the processes hang", as
   cluster.reads.findFault = (read) => (/^(?:listener|health|etcd)/.test(read) ? "slow" : null);
   expect(await queries.verify(cluster)).toMatchObject({ json: { nextStep: { code: "renew" } }, row: { status: "down" } });
 });
+
+it("prints a cause that all processes share once", async () => {
+  const cluster = await startCluster(null);
+  cluster.reads.findFault = (read) => (/^(?:file|API)/.test(read) ? null : "cut off");
+  const { text } = await queries.verify(cluster);
+  expect(text.match(/^.*health unknown.*/gm)).toEqual([expect.stringMatching(/ECONNRESET.*etcd, kube-apiserver/)]);
+});

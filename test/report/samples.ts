@@ -169,7 +169,7 @@ export function findingSamples(text: string) {
     "served-expired": { endpoint: text, consumer: text, serialHex: "0a", notAfter: at, storedNotAfter: null },
     "endpoint-unreachable": { endpoint: text, consumer: text, reason: foreignText(text) },
     "process-down": { consumer: text, state: "unwell", detail: foreignText(text) },
-    "health-unknown": { reach: "ssh" },
+    "health-unknown": { consumer: text, reason: foreignText(text) },
     "process-unseen": { consumer: text, through: text },
     "process-holds-old": {
       consumer: text,

@@ -76,8 +76,9 @@ function verifyNodes(target: Target, request: VerifyRequest): Promise<VerifyResu
     const health = await readClusterHealth({ ...snapshot, facts }, { ...request, scope });
     const { findings, proofs } = evaluateHealth({ ...snapshot, facts }, health, check);
     const worst = findWorstSeverity(findings);
+    const mayHang = findings.some(({ code, params }) => code === "health-unknown" && params.isSilent);
     const [outage, peers] = await Promise.all([
-      worst === "critical" ? readApiOutage(snapshot, check.findings) : undefined,
+      worst === "critical" || mayHang ? readApiOutage(snapshot, check.findings) : undefined,
       readPeers(snapshot, findings),
     ]);
     const ofNodes = await withNextStep({ ...check, findings, worst }, { ...input, outage, peers });

@@ -2,6 +2,7 @@
 import type { Facts } from "../../../core/checks/facts.ts";
 import {
   describeOutage,
+ isFailing,
   findOwnedApiEndpoint,
   presentsExpired,
 } from "../../../core/checks/nodes/api-outage.ts";
@@ -35,13 +36,13 @@ export async function probeApiServer({
     known?.state === "running" ? known.healthFailure : probes.checkHealth(endpoint, path),
     live?.facts.served.get(listener?.id ?? "") ?? probes.served(listener?.endpoint ?? endpoint),
   ]);
-  if (healthError === null && !presentsExpired(served, facts)) return null;
+  if (!isFailing(healthError) && !presentsExpired(served, facts)) return null;
   const member = inventory.etcd?.clients.find(({ scheme }) => scheme === "https");
   const [etcd, isKubeletDown] = await Promise.all([
     member === undefined ? null : probes.served(member),
     api.manifest !== null &&
       kubelet?.form === "http" &&
-      probes.checkHealth(kubelet.endpoint, kubelet.path).then((problem) => problem !== null),
+      probes.checkHealth(kubelet.endpoint, kubelet.path).then(isFailing),
   ]);
   const startedAt = componentStarts().get("kube-apiserver") ?? null;
   return describeOutage(facts, { endpoint, served, etcd, isKubeletDown, startedAt });
@@ -55,6 +56,6 @@ async function probeReadOnlyDistribution(facts: Facts): Promise<ApiOutage | null
   const endpoint = findOwnedApiEndpoint(facts);
   if (endpoint === null) return null;
   const served = await openProbes().served(endpoint);
-  if (served.state === "served" && !presentsExpired(served, facts)) return null;
+  if (!isFailing(served) && !presentsExpired(served, facts)) return null;
   return describeOutage(facts, { endpoint, served, etcd: null, isKubeletDown: false, startedAt: null });
 }

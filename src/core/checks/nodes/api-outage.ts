@@ -38,6 +38,11 @@ export function isEtcdFull({ detail }: FindingParams["etcd-unwell"]): boolean {
   return String(detail).startsWith("NOSPACE");
 }
 
+/** Checks whether a listener on this machine fails or hangs. A probe that was denied or interrupted shows neither. */
+export function isFailing(result: ServedFacts | null): boolean {
+  return result?.state === "bad" || (result?.state === "unknown" && result.isSilent === true);
+}
+
 export function presentsExpired(served: ServedFacts | null, { at }: Facts): boolean {
   return served?.state === "served" && isExpired(served, at);
 }
@@ -49,7 +54,7 @@ export function describeOutage(facts: Facts, probes: ApiProbes): ApiOutage {
   return {
     node: facts.inventory.nodes[0]?.node ?? "",
     endpoint: hostPort(endpoint),
-    state: served.state === "served" ? running : "down",
+    state: isFailing(served) ? "down" : running,
     failing: findFailing(facts, probes),
     mayUseOldCertificate:
       [served, etcd].some((one) => presentsExpired(one, facts)) ||
@@ -59,7 +64,7 @@ export function describeOutage(facts: Facts, probes: ApiProbes): ApiOutage {
 
 function findFailing({ inventory }: Facts, { served, etcd, isKubeletDown }: ApiProbes): string {
   if (isKubeletDown && served.state !== "served") return "kubelet";
-  if (etcd !== null && etcd.state !== "served") return "etcd";
+  if (isFailing(etcd)) return "etcd";
   const { owner, processes = [] } = inventory.nodes[0] ?? {};
   const hasOwnProcess = processes.some(({ component }) => component === "kube-apiserver");
   return hasOwnProcess ? "kube-apiserver" : (owner?.unit ?? "kube-apiserver");

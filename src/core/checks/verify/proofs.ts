@@ -18,7 +18,8 @@ const notQueried = { code: "not-asked" } as const satisfies VerificationEvidence
 
 /** Returns the verification results of one node: its processes in dependency order, then etcd and the API. */
 export function nodeProofs(facts: Facts, state: RunningState): readonly VerificationResult[] {
-  const { live, etcd, write } = state;
+  const { live, write } = state;
+  const etcd = withUnknownRead(state.etcd);
   return [
     ...live.inventory.processes.flatMap((component) => [
       processProof(state, component),
@@ -36,6 +37,13 @@ export function nodeProofs(facts: Facts, state: RunningState): readonly Verifica
     ]),
     toVerificationResult("write", "kube-apiserver", write, () => [true, { code: "wrote" }]),
   ];
+}
+
+/** Treats a member as unknown if its read has no result, and its status shows no problem. */
+function withUnknownRead(etcd: RunningState["etcd"]): RunningState["etcd"] {
+  if (etcd.state !== "seen") return etcd;
+  const { hasLeader, readFailure } = etcd.value;
+  return hasLeader && readFailure?.state === "unknown" ? readFailure : etcd;
 }
 
 function processProof(

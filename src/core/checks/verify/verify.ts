@@ -1,4 +1,5 @@
 // Finds problems with the running processes of a node. Stored files are covered by `check`. Pure.
+import { listUnknownHealth } from "./unknown-health.ts";
 import { type Address, addressAt } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { RunningState } from "../../model/checks/verification.ts";
@@ -65,10 +66,8 @@ declare module "../../model/checks/finding.ts" {
       /** Set for a failed unit that no profile lists, which `renew` does not start. */
       readonly hasFailed?: true;
     };
-    /** The node's SSH server refused to forward a probe. */
-    "health-unknown": { readonly reach: "ssh" };
     /** It is unknown whether the process is running. */
-    "process-unseen": { readonly consumer: string; readonly through: string };
+    "process-unseen": { readonly consumer: string; readonly through: string; readonly reason?: Reason };
     /** `detail` is the reason, the alarm type or etcd's own message. It is empty for `no-leader`. */
     "etcd-unwell": SupervisorRef & {
       readonly problem: "no-read" | "alarm" | "no-leader" | "errors" | "no-status";
@@ -85,9 +84,7 @@ export function verify(facts: Facts, running: RunningState): readonly AnyFinding
   const { node, processes } = running.live.inventory;
   const report = reporter(facts, node);
   return [
-    ...(hasUnknownProbe(running.live)
-      ? [report("sshd", "")("health-unknown", "warning", { reach: "ssh" })]
-      : []),
+    ...listUnknownHealth(running).map(({ state: _, ...params }) => report(params.consumer, "")("health-unknown", "warning", params)),
     ...processes.flatMap((component) => [
       ...processFindings(facts, running, component),
       ...component.endpoints.flatMap((endpoint) => servedFindings(facts, running, { component, endpoint })),
@@ -154,12 +151,12 @@ function processFindings(facts: Facts, { live }: RunningState, process: ProcessS
         ]
       : [];
   if (seen === undefined || seen.state === "unknown") {
-    // The runtime's socket is behind the same SSH server, which already has a finding.
-    if (hasUnknownProbe(live)) return [];
+    // A process whose listener could not be probed either already has a finding.
+if (endpoints.some(({ id }) => live.served.get(id)?.state === "unknown")) return [];
     // A process that listens is running. Only its start time is unknown.
     const isListening = endpoints.some(({ id }) => live.served.get(id)?.state === "served");
     return [
-      report("process-unseen", isListening ? "info" : "warning", { consumer, through: seen?.through ?? "" }),
+      report("process-unseen", isListening ? "info" : "warning", { consumer, through: seen?.through ?? "", ...(seen?.healthFailure && { reason: seen.healthFailure.reason }) }),
     ];
   }
   if (seen.state === "off") {
@@ -272,7 +269,7 @@ function etcdFindings({ etcd, live, client }: RunningState, report: Report): rea
     ...(hasLeader
       ? []
       : [report("etcd-unwell", "critical", { problem: "no-leader", detail: noReason, ...runBy })]),
-    ...(readFailure === null
+    ...(readFailure?.state !== "bad"
       ? []
       : [report("etcd-unwell", "critical", { problem: "no-read", detail: readFailure.reason, ...runBy })]),
     ...alarms.map(({ kind, member }) =>
@@ -286,11 +283,4 @@ function etcdFindings({ etcd, live, client }: RunningState, report: Report): rea
       report("etcd-unwell", "warning", { problem: "errors", detail: foreignText(detail), ...runBy }),
     ),
   ];
-}
-
-function hasUnknownProbe({ served, processes }: RunningState["live"]): boolean {
-  return (
-    [...served.values()].some(({ state }) => state === "unknown") ||
-    [...processes.values()].some((one) => one.state === "running" && one.healthFailure?.state === "unknown")
-  );
 }

@@ -1,4 +1,5 @@
 // Chooses the next step to recommend. A renewal is recommended only if the planner accepts it for the same node data. Pure.
+import { hasReason } from "../../model/reason.ts";
 import { listDamagedFiles } from "../../checks/certificates/damaged-files.ts";
 import type { Facts } from "../../checks/facts.ts";
 import { isEtcdFull } from "../../checks/nodes/api-outage.ts";
@@ -52,7 +53,8 @@ function deferredStep(facts: Facts | null, findings: readonly AnyFinding[]): Nex
     (facts && fixFilesStep(facts, findings)) ??
     resolve(findings.find(({ code }) => code === "rotation-open" || code === "old-authority-trusted")) ??
     restoreSigningKeys(findings) ??
-    resolve(findings.find(({ code }) => code === "kubelet-self-signed"))
+    resolve(findings.find(({ code }) => code === "kubelet-self-signed")) ??
+ resolve(findings.find(({ code }) => code === "health-unknown"))
   );
 }
 
@@ -68,7 +70,8 @@ function blockingStep(findings: readonly AnyFinding[]): NextStep | null {
   return (
     withCode("run-locked") ??
     (findings.some(isPermissionFinding) ? { code: "run-as-root" } : null) ??
-    withCode("health-unknown") ??
+    // Processes with expired certificates often hang, so any other unknown health must not delay a renewal.
+    resolve(findings.find(({ code, params }) => code === "health-unknown" && hasReason(params.reason, "ssh-forwarding-disabled"))) ??
     (own === undefined ? null : { code: "resume", needsProbe: own.params.needsProbe === true }) ??
     // A renewal under a renamed CA would sign certificates that the other nodes reject.
     withCode("run-unfinished", "journal-unreadable", "authority-renamed")

@@ -72,7 +72,7 @@ function chooseNextStep(
   const isIdle =
     step.code === "none" ||
     step.code === "fix-files" ||
-    (step.code === "resolve-finding" && step.finding.code === "rotation-open") ||
+    (step.code === "resolve-finding" && ["rotation-open", "health-unknown"].includes(step.finding.code)) ||
     (step.code === "use-control-plane" && !step.isDue);
   const canWait =
     (step.code === "renew" || step.code === "update-copies") &&

@@ -1,4 +1,5 @@
 // Advice for findings about running processes and their health.
+import { type Reason, hasReason } from "../../../core/model/reason.ts";
 import { isEtcdFull } from "../../../core/checks/nodes/api-outage.ts";
 import { freeEtcdSpaceCommand } from "../../commands/etcdctl.ts";
 import { deletePod, isMirror, kubectlLogs, repeatQueryCommand } from "../../commands/pods.ts";
@@ -52,7 +53,7 @@ export const processesAdvice = {
       readLog(params, tool),
       params.hasFailed ? startFailedUnit(params.unit ?? params.consumer) : explainLogs(tool, node),
     ],
-    "health-unknown": () => [note("allow-forwarding")],
+    "health-unknown": ({ params }) => [adviseUnknownHealth(params.reason)],
     "process-unseen": () => [note("name-runtime", { option: flags.runtime })],
     "process-holds-old": ({ params, tool }) =>
       params.isManual
@@ -107,4 +108,12 @@ export const processesAdvice = {
         : shell("repeat-query", repeatQueryCommand(params)),
     ],
   },
+groups: {
+"health-unknown": (subjects) => subjects.map(({ params }) => adviseUnknownHealth(params.reason)),
+"process-unseen": () => [note("name-runtime", { option: flags.runtime })],
+},
 } satisfies TopicAdvice;
+
+function adviseUnknownHealth(reason: Reason): Action {
+  return note(hasReason(reason, "ssh-forwarding-disabled") ? "allow-forwarding" : "resolve-probe");
+}

@@ -1,4 +1,5 @@
 // Renders findings as escaped text in one language, individually or grouped by code.
+import { groupBy } from "../../../core/model/group-by.ts";
 import { isPermissionFinding } from "../../../core/checks/unreadable.ts";
 import type { CheckResult } from "../../../core/model/checks/check.ts";
 import type { AnyFinding, FindingCode, Severity } from "../../../core/model/checks/finding.ts";
@@ -75,7 +76,7 @@ export function renderFindingGroups(
         ofCode.filter(isRenewable),
         ofCode.filter((one) => !isRenewable(one)),
         ...all.filter(hasOwnEffect).map((one) => [one]),
-      ].flatMap((group) => groupsOf(group, context, lang));
+      ].flatMap((group) => [...groupBy(group, sharedCause).values()]).flatMap((group) => groupsOf(group, context, lang));
     });
     // Grouping these by code would undo their ranking by effect.
     const inCluster = ofSeverity.filter(({ isInCluster }) => isInCluster);
@@ -98,6 +99,11 @@ function renderSharedProblem(
   const { check, errors } = messagesFor(lang);
   const sentence = check.sharedProblem(saidError(prepareForDisplay(error, lang), errors));
   return { ...text, severity: worst.severity, count: items.length, sentence, summary: sentence, names: "" };
+}
+
+/** Returns the cause that the sentence of a group states for all of its findings. */
+function sharedCause({ code, params }: AnyFinding): string {
+  return code === "health-unknown" || code === "process-unseen" ? String(params.reason) : "";
 }
 
 /** Checks whether a finding states an effect that the sentence of a group would omit. */

@@ -145,7 +145,7 @@ const sweep: ClusterScan = {
 };
 
 describe("verify", () => {
-  it("reports refused tunnels once, as unknown health, and still reports an exited process", () => {
+  it("reports unknown health once for each process, and still reports an exited process", () => {
     const reason = makeReason("ssh-forwarding-disabled");
     const world: World = {
       served: { "m1/kube-apiserver/6443": unknown(reason) },
@@ -157,7 +157,8 @@ describe("verify", () => {
       write: unknown(reason),
     };
     expect(reported(world).map(([code, , name]) => `${code} ${name}`)).toEqual([
-      "health-unknown sshd",
+      "health-unknown kube-apiserver",
+"health-unknown etcd",
       "process-down kube-scheduler",
     ]);
     expect(nodeProofs(facts, running(world)).filter(({ outcome }) => outcome === "failed")).toMatchObject([
