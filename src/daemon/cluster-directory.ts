@@ -85,7 +85,7 @@ async function parseFile({ id, path }: FileName): Promise<ClusterFile | null> {
         cluster.validitySeconds,
         // Appended only if set, so that the hash of other files, and with it their approvals, stays the same.
         ...(scope === undefined ? [] : [scope]),
-...(cluster.acceptsUncheckedBackends ? ["acceptUncheckedBackends"] : []),
+        ...(cluster.acceptsUncheckedBackends ? ["acceptUncheckedBackends"] : []),
       ]),
     )
     .digest("hex");

@@ -26,8 +26,7 @@ import { https, servingPair } from "../support/tls-server.ts";
 export const faults = ["denied", "slow", "cut off"] as const;
 export type Fault = (typeof faults)[number];
 
-export const problems = ["expired webhook", "expired files", "stopped scheduler", "full etcd"] as const;
-export type Problem = (typeof problems)[number];
+export type Problem = "expired webhook" | "expired files" | "stopped scheduler" | "full etcd";
 
 /** The cause of a failure outside the API. */
 export const causes = { denied: "EACCES", slow: "ETIMEDOUT", "cut off": "ECONNRESET" } as const;
@@ -144,10 +143,10 @@ async function createLivePorts(root: string, reads: Reads, problem: Problem | nu
   const ports: { [K in keyof LiveNodePorts]?: Partial<LiveNodePorts[K]> } = {
     processes: {
       restartsAutomatically: () => true,
-      startability: async () => "can",
+      startability: async () => ({ state: "can" }),
       async observe(consumer) {
         const tried = reads.probe(`process ${consumer}`)?.reason;
-        if (tried) throw new AppError("process-unknowable", { consumer, tried });
+        if (tried) throw new AppError("process-unknowable", { consumer, tried: [tried] });
         return { consumer, through: "cri", instances: consumer === stopped ? [] : [instance] };
       },
     },

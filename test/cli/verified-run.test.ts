@@ -10,7 +10,9 @@ import { catalogPattern } from "../support/catalog-patterns.ts";
 
 function report(demands: readonly ServedExpectation[], restarted: readonly string[] = []): string {
   const check = { form: "none" } as const;
- const restarts = restarted.map((consumer) => ({ kind: "bounce", consumer, health: check, demands }) as RestartStep);
+  const restarts = restarted.map(
+    (consumer) => ({ kind: "bounce", consumer, health: check, demands }) as RestartStep,
+  );
   const step = {
     kind: "prove-live",
     id: "m1/prove-live",
@@ -19,7 +21,9 @@ function report(demands: readonly ServedExpectation[], restarted: readonly strin
     health: restarted.map((consumer) => ({ consumer, check })),
     api: null,
   } as const;
-  const plan = samplePlan({ phases: [{ id: "prove-live", nodes: [{ node: "m1", steps: [...restarts, step] }] }] });
+  const plan = samplePlan({
+    phases: [{ id: "prove-live", nodes: [{ node: "m1", steps: [...restarts, step] }] }],
+  });
   const result: RunResult = {
     run: "r",
     outcome: "succeeded",

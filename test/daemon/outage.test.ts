@@ -117,11 +117,21 @@ const cases: readonly Case[] = [
     status: "unreachable",
     runs: 0,
   },
-...([0, 1] as const).map((runs): Case => ({
-title: `the probes of expired etcd members ${runs === 1 ? "connect and hang" : "are interrupted"}`,
-expired: ["etcd-peer", all],
-findings: on(all, finding("health-unknown", { consumer: "etcd", reason: noReason, ...(runs === 1 && { isSilent: true }) }), "warning"),
-status: "down", runs })),
+  ...([0, 1] as const).map((runs): Case => ({
+    title: `the probes of expired etcd members ${runs === 1 ? "connect and hang" : "are interrupted"}`,
+    expired: ["etcd-peer", all],
+    findings: on(
+      all,
+      finding("health-unknown", {
+        consumer: "etcd",
+        reason: noReason,
+        ...(runs === 1 && { isSilent: true }),
+      }),
+      "warning",
+    ),
+    status: "down",
+    runs,
+  })),
   { title: "admin.conf has expired", expired: ["admin.conf", all], status: "due", runs: 0 },
   {
     title: "the schedulers' self-signed metrics certificates have expired",

@@ -158,6 +158,6 @@ it("says that the scan of a healthy cluster has skipped optional objects", async
   expect(rowOf(service)).toMatchObject({
     status: "healthy",
     headline: expect.stringMatching(/^Partly checked\./),
- detail: expect.stringContaining("lacks permission: validatingwebhookconfigurations"),
+    detail: expect.stringContaining("lacks permission: validatingwebhookconfigurations"),
   });
 });

@@ -57,10 +57,8 @@ describe.sequential("a healthy cluster whose SSH servers refuse forwarding", nee
       CheckResult,
       "findings"
     >;
-    expect(findings.filter(({ code }) => code === "health-unknown").map(({ node }) => node)).toEqual([
-      "m2",
-      "m3",
-    ]);
+    const nodes = findings.filter(({ code }) => code === "health-unknown").map(({ node }) => node);
+    expect([...new Set(nodes)]).toEqual(["m2", "m3"]);
     expect(findings.filter(({ severity }) => severity === "critical")).toEqual([]);
   });
 

@@ -285,8 +285,8 @@ describe("promtool", needs("promtool"), () => {
     };
     const tests = [
       unread,
-expectAlerts(['perennial_coverage_gaps{required="true"} 1'], ["PerennialPartlyChecked"]),
-expectAlerts(['perennial_coverage_gaps{required="false"} 1'], []),
+      expectAlerts(['perennial_coverage_gaps{required="true"} 1'], ["PerennialPartlyChecked"]),
+      expectAlerts(['perennial_coverage_gaps{required="false"} 1'], []),
       expectAlerts(['perennial_findings{code="replica-differs"} 1'], ["PerennialCopiesDiffer"]),
       expectAlerts(['perennial_findings{code="rotation-open"} 1'], ["PerennialRotationOpen"]),
       expectAlerts(['perennial_findings{code="rotation-open"} 1'], [], 50),

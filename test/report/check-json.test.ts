@@ -46,6 +46,7 @@ describe("check as JSON", () => {
       "otherCertificates",
       "details",
       "findings",
+      "coverage",
     ]);
     expect(json.perennial).toEqual({
       version: "0.1.0",

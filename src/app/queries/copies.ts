@@ -1,9 +1,11 @@
 // Implements `copies`: finds where a certificate, its key or a CA is stored, on nodes and in the Kubernetes API.
 import { existsSync } from "node:fs";
+import { check } from "../../core/checks/check.ts";
 import type { Facts } from "../../core/checks/facts.ts";
 import { inspect } from "../../core/checks/inspect/inspect.ts";
 import { formatAddress, type Address } from "../../core/model/address.ts";
 import type { KubeconfigSelection } from "../../core/model/cluster/cluster.ts";
+import { distinctBy } from "../../core/model/distinct.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { CopiesResult, CopyLocation } from "../../core/model/pki/copies.ts";
@@ -33,7 +35,7 @@ export interface CopiesRequest {
 
 /**
  * Searches the target's nodes and a cluster's API for the requested certificates and their keys.
- * @throws AppError `name-unknown` for a name that is not a known certificate, a file or a fingerprint
+ * @throws AppError `name-unknown` for a name that is not a known certificate, a file or a fingerprint; `input-unreadable`
  */
 export function findCopies(target: Target, request: CopiesRequest): Promise<CopiesResult> {
   const usesNodes = request.cluster === null && target.kind !== "hosted";
@@ -51,7 +53,8 @@ async function searchSnapshot(
 ): Promise<CopiesResult> {
   const wanted = (await Promise.all(names.map((name) => wantedBy(name, snapshot.nodes, at)))).flat();
   const found: CopyLocation[] = [];
-  for (const read of snapshot.nodes) found.push(...(await holdingsOn(read, wanted)));
+  const unreadFiles = snapshot.nodes.flatMap(listUnreadFiles);
+  for (const read of snapshot.nodes) found.push(...(await holdingsOn(read, wanted, unreadFiles)));
   const api = await readPemValues(snapshot, cluster);
   const inApi = "values" in api ? api : emptyResult;
   for (const { where, bytes, isKept } of inApi.values)
@@ -65,10 +68,18 @@ async function searchSnapshot(
         what: "",
         reason: toFailureReason(error),
       })),
+      ...unreadFiles,
       ...inApi.unread.map(({ kind, reason }) => ({ place: inApi.place, what: kind, reason })),
     ],
     ...("reason" in api && { apiSkipped: api }),
   };
+}
+
+function listUnreadFiles({ name, facts }: NodeSnapshot): CopiesResult["unread"] {
+  const unread = check(facts, { withinMs: 0 }).flatMap(({ code, params }) =>
+    code === "object-unreadable" ? { place: name, what: params.path, reason: params.reason } : [],
+  );
+  return distinctBy(unread, ({ what }) => what);
 }
 
 const emptyResult = { place: "", values: [], unread: [] } as const;
@@ -86,6 +97,7 @@ async function wantedBy(
       spkiSha256: publicKeyFingerprint(leaf.spkiDer),
       sha256: sha256Hex(leaf.der),
     }));
+  for (const { facts } of read) refuseUnreadable(name, facts);
   const digits = name
     .replace(/^SHA256:/, "")
     .replaceAll(":", "")
@@ -102,6 +114,14 @@ async function wantedBy(
   );
 }
 
+/** @throws AppError `input-unreadable` if `name` is a certificate that could not be read */
+function refuseUnreadable(name: string, { slots, authorities }: Facts): void {
+  for (const { slot, certificate } of [...authorities.values(), ...slots.values()]) {
+    if (certificate.state === "unreadable" && (slot.name === name || slot.id === name))
+      throw new AppError("input-unreadable", { path: certificate.address.path, reason: certificate.reason });
+  }
+}
+
 function certificatesOf({ slots, authorities }: Facts) {
   const leaves = [...slots.values()].flatMap(({ slot, certificate }) =>
     certificate.state === "present" ? [{ id: slot.id, name: slot.name, leaf: certificate.value.leaf }] : [],
@@ -116,6 +136,7 @@ function certificatesOf({ slots, authorities }: Facts) {
 async function holdingsOn(
   { files, name, facts }: NodeSnapshot,
   wanted: readonly SearchTarget[],
+  unread: CopiesResult["unread"],
 ): Promise<readonly CopyLocation[]> {
   const objects = [...facts.slots.values()].flatMap((one) => one.objects.map(({ address }) => address));
   const ofAuthorities = [...facts.authorities.values()].flatMap(({ slot }) => [slot.certificate, slot.key]);
@@ -125,6 +146,7 @@ async function holdingsOn(
 
   const held: CopyLocation[] = [];
   for (const address of addresses.values()) {
+    if (unread.some(({ place, what }) => place === name && what === address.path)) continue;
     const observation = await files.read(address);
     if (observation.state === "present")
       held.push(...holdingsIn(observation.bytes, wanted, { place: name, where: address.path }));

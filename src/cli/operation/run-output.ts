@@ -230,15 +230,14 @@ export function reportRun(result: RunResult, { plan, options, io, printNext }: R
       );
     // Print this first, because operators take the last lines as the next thing to do.
     printLine(messages.undoWith(commandLine(["rollback", result.run], targetArgs), replacesExpired(plan)));
-    printLine(
+    const done =
       allSteps(plan).length === 0
         ? messagesFor(io.lang).stages.doneAlone(result.run)
         : messages.done(counts, result.run, {
             isLive: isVerifiedLive(plan),
             isCluster: plan.nodes !== undefined,
-          }),
-    );
-    describeUnverified(plan, io.lang).forEach(printLine);
+          });
+    printLine([done, ...describeUnverified(plan, io.lang)].join(" "));
     const restart = plan.notices.find((notice) => notice.code === "restart-needed");
     if (restart) printLine(messages.restart(restart.consumers.join(messagesFor(io.lang).check.comma)));
     const skipped = plan.notices.find((notice) => notice.code === "nodes-skipped");

@@ -2,7 +2,7 @@
 import { type AppError, type ErrorCode, isAppError } from "./errors.ts";
 import { type ExplainedFault, faultReasons } from "./fault-reasons.ts";
 import type { FixedReasonCode } from "./reason-codes.ts";
-import { type Reason, foreignText, isEmptyReason, isReason, makeReason } from "./reason.ts";
+import { type Reason, foreignText, isEmptyReason, isReason, joinReasons, makeReason } from "./reason.ts";
 
 /** The reason for each of these errors, if its parameters contain none. */
 export const errorCodeReasons: Readonly<Partial<Record<ErrorCode, FixedReasonCode>>> = {
@@ -26,6 +26,8 @@ export function toFailureReason(error: AppError): Reason {
   const fault = describeFault(error);
   if (fault !== null) return fault;
   if (isAppError(error, "pem-malformed")) return makeReason(error.params.reason);
+  if (isAppError(error, "process-unknowable") && error.params.tried.length > 0)
+    return joinReasons(error.params.tried);
   const { reason, detail, message } = error.params as Partial<
     Record<"reason" | "detail" | "message", unknown>
   >;

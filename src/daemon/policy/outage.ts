@@ -72,7 +72,8 @@ function hadExpired(leaf: ScannedCertificate, { certificates, at }: ScanResult):
 
 function isFailedProbe(finding: AnyFinding, component: string): boolean {
   // An etcd member without a quorum accepts connections, and never responds.
-  if (finding.code === "health-unknown") return finding.params.isSilent === true && finding.params.consumer === component;
+  if (finding.code === "health-unknown")
+    return finding.params.isSilent === true && finding.params.consumer === component;
   if (finding.severity !== "critical") return false;
   if (finding.code === "etcd-unwell") return component === "etcd";
   const isProbe =

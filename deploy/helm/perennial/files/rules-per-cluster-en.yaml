@@ -98,7 +98,7 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "The scans of cluster {{ $labels.cluster }} have been incomplete for an hour: a node is unreachable, or the webhooks cannot be listed"
+          summary: "The scans of cluster {{ $labels.cluster }} have been incomplete for an hour: a node, a component or a webhook cannot be checked"
           description: "To see the cause, run:\nperennial verify{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialClusterFileConflict
         expr: max by (cluster) (perennial_cluster_file_conflict) == 1

@@ -161,7 +161,7 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "集群 {{ $labels.cluster }} 的扫描已连续一小时不完整：有节点无法连接，或无法列出 Webhook"
+          summary: "集群 {{ $labels.cluster }} 的扫描已连续一小时不完整：有节点、组件或 Webhook 无法检查"
           description: "查看原因：\nperennial verify{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialClusterFileConflict
         expr: max by (cluster) (perennial_cluster_file_conflict) == 1

@@ -7,6 +7,7 @@ import {
   etcdClusterProofs,
   buildEtcdReport,
 } from "../../../core/checks/verify/cluster.ts";
+import { withHungProcesses } from "../../../core/checks/verify/hung-processes.ts";
 import { nodeProofs, sweepProofs } from "../../../core/checks/verify/proofs.ts";
 import { sweepFindings } from "../../../core/checks/verify/sweep-findings.ts";
 import { verify } from "../../../core/checks/verify/verify.ts";
@@ -101,7 +102,7 @@ function evaluateHealth(
 ): Pick<CheckResult, "findings"> & Pick<VerifyResult, "proofs"> {
   const { target, facts, live } = snapshot;
   const read = snapshot.members.length === 0 ? [] : [...snapshot.members, ...listAbsentMembers(snapshot)];
-  const states = live.map((own) => toRunningState(facts, own, read, api));
+  const states = live.map((own) => withHungProcesses(toRunningState(facts, own, read, api)));
   const copies = evaluateCopies(snapshot, search);
   // Without a cluster file only one member was queried, which is not enough to evaluate the etcd cluster.
   const clusterMembers = target.kind === "cluster" ? read : [];

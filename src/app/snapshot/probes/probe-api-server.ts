@@ -2,7 +2,7 @@
 import type { Facts } from "../../../core/checks/facts.ts";
 import {
   describeOutage,
- isFailing,
+  isFailing,
   findOwnedApiEndpoint,
   presentsExpired,
 } from "../../../core/checks/nodes/api-outage.ts";

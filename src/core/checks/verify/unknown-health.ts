@@ -12,7 +12,11 @@ declare module "../../model/checks/finding.ts" {
 }
 
 /** Returns one unknown probe for each process that may be running. A silent listener is preferred, because it shows the most. */
-export function listUnknownHealth({ live, etcd, write }: RunningState): readonly (Unknown & { readonly consumer: string })[] {
+export function listUnknownHealth({
+  live,
+  etcd,
+  write,
+}: RunningState): readonly (Unknown & { readonly consumer: string })[] {
   const listeners = live.inventory.processes.flatMap(({ endpoints }) => endpoints);
   const probes = [
     ...[...live.served].map(([id, result]) => ({
@@ -28,6 +32,11 @@ export function listUnknownHealth({ live, etcd, write }: RunningState): readonly
   ];
   const unknowns = probes
     .flatMap(({ consumer, result }) => (result?.state === "unknown" ? { ...result, consumer } : []))
-    .filter(({ consumer }) => ["running", "unknown"].includes(live.processes.get(consumer)?.state ?? "unknown"));
-  return distinctBy([...unknowns.filter(({ isSilent }) => isSilent), ...unknowns], ({ consumer }) => consumer);
+    .filter(({ consumer }) =>
+      ["running", "unknown"].includes(live.processes.get(consumer)?.state ?? "unknown"),
+    );
+  return distinctBy(
+    [...unknowns.filter(({ isSilent }) => isSilent), ...unknowns],
+    ({ consumer }) => consumer,
+  );
 }

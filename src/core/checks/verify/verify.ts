@@ -1,5 +1,4 @@
 // Finds problems with the running processes of a node. Stored files are covered by `check`. Pure.
-import { listUnknownHealth } from "./unknown-health.ts";
 import { type Address, addressAt } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { RunningState } from "../../model/checks/verification.ts";
@@ -27,6 +26,7 @@ import { findConsumerKind } from "../nodes/consumers.ts";
 import { findReloadSupport } from "../restart/reloads.ts";
 import { checkStaleProcess, describeSupervisor } from "./stale-process.ts";
 import { sweepFindings } from "./sweep-findings.ts";
+import { listUnknownHealth } from "./unknown-health.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {
@@ -84,7 +84,9 @@ export function verify(facts: Facts, running: RunningState): readonly AnyFinding
   const { node, processes } = running.live.inventory;
   const report = reporter(facts, node);
   return [
-    ...listUnknownHealth(running).map(({ state: _, ...params }) => report(params.consumer, "")("health-unknown", "warning", params)),
+    ...listUnknownHealth(running).map(({ state: _, ...params }) =>
+      report(params.consumer, "")("health-unknown", "warning", params),
+    ),
     ...processes.flatMap((component) => [
       ...processFindings(facts, running, component),
       ...component.endpoints.flatMap((endpoint) => servedFindings(facts, running, { component, endpoint })),
@@ -152,11 +154,15 @@ function processFindings(facts: Facts, { live }: RunningState, process: ProcessS
       : [];
   if (seen === undefined || seen.state === "unknown") {
     // A process whose listener could not be probed either already has a finding.
-if (endpoints.some(({ id }) => live.served.get(id)?.state === "unknown")) return [];
+    if (endpoints.some(({ id }) => live.served.get(id)?.state === "unknown")) return [];
     // A process that listens is running. Only its start time is unknown.
     const isListening = endpoints.some(({ id }) => live.served.get(id)?.state === "served");
     return [
-      report("process-unseen", isListening ? "info" : "warning", { consumer, through: seen?.through ?? "", ...(seen?.healthFailure && { reason: seen.healthFailure.reason }) }),
+      report("process-unseen", isListening ? "info" : "warning", {
+        consumer,
+        through: seen?.through ?? "",
+        ...(seen?.healthFailure && { reason: seen.healthFailure.reason }),
+      }),
     ];
   }
   if (seen.state === "off") {

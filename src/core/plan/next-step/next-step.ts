@@ -1,11 +1,11 @@
 // Chooses the next step to recommend. A renewal is recommended only if the planner accepts it for the same node data. Pure.
-import { hasReason } from "../../model/reason.ts";
 import { listDamagedFiles } from "../../checks/certificates/damaged-files.ts";
 import type { Facts } from "../../checks/facts.ts";
 import { isEtcdFull } from "../../checks/nodes/api-outage.ts";
 import { isPermissionFinding } from "../../checks/unreadable.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { NextStep } from "../../model/checks/next-step.ts";
+import { hasReason } from "../../model/reason.ts";
 import { repairBeforeRestart, repairBeforeResume, restoreSigningKeys } from "./damage-steps.ts";
 import { fixFilesStep, withBlockingFixes } from "./file-fixes.ts";
 import { inClusterStep, mayUseOldKey, rotationStep } from "./in-cluster-step.ts";
@@ -54,7 +54,7 @@ function deferredStep(facts: Facts | null, findings: readonly AnyFinding[]): Nex
     resolve(findings.find(({ code }) => code === "rotation-open" || code === "old-authority-trusted")) ??
     restoreSigningKeys(findings) ??
     resolve(findings.find(({ code }) => code === "kubelet-self-signed")) ??
- resolve(findings.find(({ code }) => code === "health-unknown"))
+    resolve(findings.find(({ code }) => code === "health-unknown"))
   );
 }
 
@@ -71,7 +71,12 @@ function blockingStep(findings: readonly AnyFinding[]): NextStep | null {
     withCode("run-locked") ??
     (findings.some(isPermissionFinding) ? { code: "run-as-root" } : null) ??
     // Processes with expired certificates often hang, so any other unknown health must not delay a renewal.
-    resolve(findings.find(({ code, params }) => code === "health-unknown" && hasReason(params.reason, "ssh-forwarding-disabled"))) ??
+    resolve(
+      findings.find(
+        ({ code, params }) =>
+          code === "health-unknown" && hasReason(params.reason, "ssh-forwarding-disabled"),
+      ),
+    ) ??
     (own === undefined ? null : { code: "resume", needsProbe: own.params.needsProbe === true }) ??
     // A renewal under a renamed CA would sign certificates that the other nodes reject.
     withCode("run-unfinished", "journal-unreadable", "authority-renamed")

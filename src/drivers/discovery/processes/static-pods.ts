@@ -73,7 +73,28 @@ export async function readPods(
       notes.push({ code: "manifest-broken", address, detail: toReasonWithLine(error) });
     }
   }
+  // Unreadable manifests already show that their directory was not checked.
+  if (profile.place === undefined && !notes.some(({ code }) => code === "manifest-unreadable"))
+    notes.push(...(await noteUnlistedDirectories(view, manifests)));
   return { pods, ...classifyOthers(others, pods, profile), notes };
+}
+
+/** Notes the manifests' directories that cannot be listed, because they may contain further pods. */
+async function noteUnlistedDirectories(
+  view: NodeView,
+  manifests: readonly string[],
+): Promise<readonly DiscoveryNote[]> {
+  const notes: DiscoveryNote[] = [];
+  for (const directory of new Set(manifests.map((manifest) => posix.dirname(manifest)))) {
+    const names = await view.list(directory);
+    if (names !== null && "unreadable" in names)
+      notes.push({
+        code: "manifest-unreadable",
+        address: addressAt(view, directory),
+        detail: names.unreadable,
+      });
+  }
+  return notes;
 }
 
 /**

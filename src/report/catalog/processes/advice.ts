@@ -1,6 +1,6 @@
 // Advice for findings about running processes and their health.
-import { type Reason, hasReason } from "../../../core/model/reason.ts";
 import { isEtcdFull } from "../../../core/checks/nodes/api-outage.ts";
+import { type Reason, hasReason } from "../../../core/model/reason.ts";
 import { freeEtcdSpaceCommand } from "../../commands/etcdctl.ts";
 import { deletePod, isMirror, kubectlLogs, repeatQueryCommand } from "../../commands/pods.ts";
 import { diagnoseJournal, kubectlAs, stopCommand } from "../../commands/processes.ts";
@@ -108,10 +108,10 @@ export const processesAdvice = {
         : shell("repeat-query", repeatQueryCommand(params)),
     ],
   },
-groups: {
-"health-unknown": (subjects) => subjects.map(({ params }) => adviseUnknownHealth(params.reason)),
-"process-unseen": () => [note("name-runtime", { option: flags.runtime })],
-},
+  groups: {
+    "health-unknown": (subjects) => subjects.map(({ params }) => adviseUnknownHealth(params.reason)),
+    "process-unseen": () => [note("name-runtime", { option: flags.runtime })],
+  },
 } satisfies TopicAdvice;
 
 function adviseUnknownHealth(reason: Reason): Action {

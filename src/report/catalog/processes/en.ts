@@ -39,15 +39,19 @@ export const processesWords = {
           : `${p.consumer} ${p.state === "exited" ? "has exited and has not been restarted yet" : "is not running"}`,
     },
     "health-unknown": {
-meaning: "A probe of a component was denied, timed out or was interrupted. The component may be healthy.",
-message: ({ params: p }) => `health unknown, because a probe has no result (${p.reason})`,
-actions: { "resolve-probe": "check the connection to the node and its load, then repeat the command; if only this component does not respond, read its log" },
-},
+      meaning:
+        "A probe of a component was denied, timed out or was interrupted. The component may be healthy.",
+      message: ({ params: p }) => `health unknown, because a probe has no result (${p.reason})`,
+      actions: {
+        "resolve-probe":
+          "check the connection to the node and its load, then repeat the command; if only this component does not respond, read its log",
+      },
+    },
     "process-unseen": {
       meaning: "Perennial could not determine whether a component is running.",
       message: ({ params: p }) =>
         `failed to determine the status and start time of ${p.consumer}${p.through === "" ? "" : ` (${p.reason ?? p.through})`}`,
-many: ([{ params: p }]) => `failed to determine the status and start time (${p.reason ?? p.through})`,
+      many: ([{ params: p }]) => `failed to determine the status and start time (${p.reason ?? p.through})`,
       actions: {
         "name-runtime": (p: Texts<"option">) => `specify the container runtime with ${p.option}; run as root`,
       },

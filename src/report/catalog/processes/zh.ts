@@ -38,15 +38,17 @@ export const processesWords: Translation<typeof englishWords> = {
           : `${p.consumer} ${p.state === "exited" ? "已退出，尚未重新启动" : "未在运行"}`,
     },
     "health-unknown": {
-meaning: "对组件的探测被拒绝、超时或中断。该组件可能是健康的。",
-message: ({ params: p }) => `探测没有结果（${p.reason}），健康状态未知`,
-actions: { "resolve-probe": "检查到该节点的连接及其负载，然后再次执行该命令；如果只有该组件无响应，请查看其日志" },
-},
+      meaning: "对组件的探测被拒绝、超时或中断。该组件可能是健康的。",
+      message: ({ params: p }) => `探测没有结果（${p.reason}），健康状态未知`,
+      actions: {
+        "resolve-probe": "检查到该节点的连接及其负载，然后再次执行该命令；如果只有该组件无响应，请查看其日志",
+      },
+    },
     "process-unseen": {
       meaning: "无法确定组件是否在运行。",
       message: ({ params: p }) =>
         `无法获取 ${p.consumer} 的状态和启动时间${p.through === "" ? "" : `（${p.reason ?? p.through}）`}`,
-many: ([{ params: p }]) => `无法确定状态和启动时间（${p.reason ?? p.through}）`,
+      many: ([{ params: p }]) => `无法确定状态和启动时间（${p.reason ?? p.through}）`,
       actions: {
         "name-runtime": (p) => `请用 ${p.option} 指定容器运行时，并以 root 身份执行`,
       },

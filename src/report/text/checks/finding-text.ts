@@ -1,9 +1,9 @@
 // Renders findings as escaped text in one language, individually or grouped by code.
-import { groupBy } from "../../../core/model/group-by.ts";
 import { isPermissionFinding } from "../../../core/checks/unreadable.ts";
 import type { CheckResult } from "../../../core/model/checks/check.ts";
 import type { AnyFinding, FindingCode, Severity } from "../../../core/model/checks/finding.ts";
 import { awaitsRun } from "../../../core/model/checks/next-step.ts";
+import { groupBy } from "../../../core/model/group-by.ts";
 import { groupByProblem, type ProblemGroup } from "../../../core/model/shared-problem.ts";
 import type { Action } from "../../catalog/action.ts";
 import { adviseFinding, adviseGroup, isRenewable, type Scope } from "../../catalog/findings/advice.ts";
@@ -76,7 +76,9 @@ export function renderFindingGroups(
         ofCode.filter(isRenewable),
         ofCode.filter((one) => !isRenewable(one)),
         ...all.filter(hasOwnEffect).map((one) => [one]),
-      ].flatMap((group) => [...groupBy(group, sharedCause).values()]).flatMap((group) => groupsOf(group, context, lang));
+      ]
+        .flatMap((group) => [...groupBy(group, sharedCause).values()])
+        .flatMap((group) => groupsOf(group, context, lang));
     });
     // Grouping these by code would undo their ranking by effect.
     const inCluster = ofSeverity.filter(({ isInCluster }) => isInCluster);

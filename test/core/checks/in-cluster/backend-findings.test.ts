@@ -120,7 +120,10 @@ describe("a healthy webhook", () => {
 
   it("is unknown if neither its Secret nor its pods can be read", () => {
     const blind = check(makeWebhookFacts(ca, leaf, { stored: [], backends: [makeBackend([makePod(null)])] }));
-    expect(blind).toMatchObject({ findings: [{ code: "backend-not-checked", severity: "warning" }], callers: [{ status: "unknown", podsChecked: 0 }] });
+    expect(blind).toMatchObject({
+      findings: [{ code: "backend-not-checked", severity: "warning" }],
+      callers: [{ status: "unknown", podsChecked: 0 }],
+    });
   });
 });
 
@@ -439,7 +442,9 @@ describe("a backend that was not seen to work", () => {
     expect(render(blind({})).sentence).toContain(
       "the caBundle is empty or contains no readable certificate; ",
     );
-    expect(summarize(blind({ kind: "conversion", call: { state: "succeeded" } }))).toEqual(["warning backend-not-checked cluster"]);
+    expect(summarize(blind({ kind: "conversion", call: { state: "succeeded" } }))).toEqual([
+      "warning backend-not-checked cluster",
+    ]);
     expect(summarize(blind({ address: { kind: "url", host: "a.example.com", port: 443 } }))).toEqual([]);
   });
 

@@ -158,7 +158,7 @@ describe("verify", () => {
     };
     expect(reported(world).map(([code, , name]) => `${code} ${name}`)).toEqual([
       "health-unknown kube-apiserver",
-"health-unknown etcd",
+      "health-unknown etcd",
       "process-down kube-scheduler",
     ]);
     expect(nodeProofs(facts, running(world)).filter(({ outcome }) => outcome === "failed")).toMatchObject([
