@@ -107,3 +107,10 @@ groups:
         annotations:
           summary: "Failed to check the cluster in {{ $labels.path }}, so its certificates are not monitored"
           description: "To see the cause, run:\nperennial check -f '{{ reReplaceAll \"'\" \"'\\\\''\" $labels.path }}'"
+      - alert: PerennialPartlyChecked
+        expr: perennial_coverage_gaps{required="true"} > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} is only partly checked, so an expired certificate may go unnoticed"
+          description: "To see the cause, run:\nperennial check"
