@@ -241,7 +241,7 @@ it.each([
     "down",
     ["endpoint-unreachable", "etcd-unwell", "api-not-writable"],
   ],
-  ["every process", /^(?:listener|health|etcd|write)/, "unreachable", ["health-unknown"]],
+  ["every process", /^(?:listener|health|etcd|write)/, "unreachable", ["health-unknown", "sweep-incomplete"]],
 ])("tells a hang from a slow connection if %s is silent", async (_, silent, status, codes) => {
   const cluster = await startCluster(null);
   cluster.reads.findFault = (read) => (silent.test(read) ? "slow" : null);
