@@ -9,7 +9,7 @@ const events = channel("perennial:activity");
 export function subscribeToActivities(listener: (event: ActivityEvent) => void): () => void {
   const onMessage = (message: unknown): void => listener(message as ActivityEvent);
   events.subscribe(onMessage);
-  return () => void events.unsubscribe(onMessage);
+  return () => events.unsubscribe(onMessage);
 }
 
 /** Publishes the start of an activity, and returns a function that publishes its end. */
