@@ -44,7 +44,7 @@ export const coverage: Readonly<Record<Scenario, Coverage | null>> = {
   "kubelet-serving": ["kubelets"],
   addresses: ["addresses"],
   kubespray: ["kubespray"],
-  "readme-recovery": ["recover"],
+  "readme-recovery": ["recover", [/one node at a time/, "renew"]],
   recovery: ["recover", [/about to expire/, "renew"]],
   maintenance: ["renew", [/\bCAs\b/, "renewCa"], [/killed|rollback/, "resume"]],
   availability: ["renew"],

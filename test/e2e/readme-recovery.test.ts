@@ -1,30 +1,86 @@
-// The main path of the README on a real cluster. This is the one real recovery that CI runs.
+// The main path of the README on a real cluster of hardened hosts. This is the one real cluster that CI runs.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { readCommands } from "../support/guides.ts";
 import { needs } from "../support/prerequisites.ts";
-import { startCluster } from "./cluster/cluster.ts";
-import { enterNewDirectory, followAdvice, transcript } from "./cluster/operator.ts";
+import { type Cluster, startCluster } from "./cluster/cluster.ts";
+import { type CommandOptions, type RunningCommand, startCommand } from "./cluster/process.ts";
+import { expectReplaced, storedFiles } from "./cluster/stored-files.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { onAllPlatforms } from "./tags.ts";
 
-describe("three control-plane nodes and a worker, expired and rebooted", needs("cluster"), () => {
+const readme = readFileSync(join(import.meta.dirname, "../../README.md"), "utf8");
+const [overview = "", init = "", renew = "", verify = ""] = readme.match(/(?<=^ {4})sudo .*?(?= +#)/gm) ?? [];
+const renewAll = `sudo bin/${/`(perennial renew --all .*?)`/.exec(readme)?.[1]}`;
+
+/** Types a command as ops on m1, in the unpacked package, and confirms the plan. Stopping it closes the terminal. */
+function startAsOps(cluster: Cluster, command: string, options: CommandOptions = {}): RunningCommand {
+  const ssh = ["ssh", "-F", join(cluster.directory, "ssh_config"), "-tt", "-l", "ops", "m1"];
+  // An interactive shell passes the hangup on to its jobs.
+  return startCommand([...ssh, `cd perennial && TERM=dumb bash -ic '${command}; exit $? 2>&-'`], {
+    ...options,
+    answer: { prompt: /Run this plan\?[^\n]*: $/, text: "yes\n" },
+  });
+}
+
+async function typeAsOps(cluster: Cluster, command: string, exitCode = 0): Promise<string> {
+  const { code, out, err } = await startAsOps(cluster, command).result;
+  expect(code, `${command}\n${out}${err}`).toBe(exitCode);
+  return out.replaceAll("\r", "");
+}
+
+/** Returns when the node's certificate was replaced, and when its controller manager was last started. */
+async function readRenewalTimes(cluster: Cluster, host: string): Promise<readonly number[]> {
+  const replaced = "stat -c %.3Z /etc/kubernetes/pki/apiserver.crt";
+  const started = "stat -c %.3Y /var/log/containers/kube-controller-manager-* | sort | tail -1";
+  return (await cluster.exec(host, `${replaced}; ${started}`)).trim().split("\n").map(Number);
+}
+
+describe("three control-plane nodes and a worker, with sudo and no SSH forwarding", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
 
-  it("are recovered from m1 by the commands of the README", onAllPlatforms, async () => {
-    const cluster = await getCluster();
+  async function getHardenedCluster(): Promise<Cluster> {
+    const cluster = await getCluster({ leavesChange: true });
+    await cluster.run(["harden"]);
+    await cluster.run(["ssh", "-l", "ops", "m1", "rm -rf perennial && cp -r /usr/local/perennial ."]);
+    return cluster;
+  }
+
+  it("are renewed one node at a time by the commands of the README", onAllPlatforms, async () => {
+    const cluster = await getHardenedCluster();
+    await cluster.mark();
+    const before = storedFiles(cluster);
+
+    await typeAsOps(cluster, init);
+    expect(await typeAsOps(cluster, "cat cluster.yaml")).toContain("user: ops");
+    await typeAsOps(cluster, renewAll);
+
+    expectReplaced(cluster, before, "pki/apiserver.crt");
+    const byNode = await Promise.all(cluster.controlPlane.map((host) => readRenewalTimes(cluster, host)));
+    const times = byNode.toSorted(([a = 0], [b = 0]) => a - b).flat();
+    expect(times).toHaveLength(6);
+    expect(times).toEqual(times.toSorted((a, b) => a - b));
+    await cluster.prove();
+  });
+
+  it("are recovered after expiry and a reboot, although the terminal is closed", onAllPlatforms, async () => {
+    const cluster = await getHardenedCluster();
     await cluster.expire("-reboot");
     await expect(cluster.prove({ only: "leaf certificate matches" })).rejects.toThrow("FALSE");
 
-    const commands = readCommands("recover.md", "Recover the cluster").split("\n");
-    const enter = enterNewDirectory();
-    const steps = await followAdvice(cluster, "m1", { enter });
+    expect(await typeAsOps(cluster, overview, 3)).toContain(`Next: ${init}`);
+    expect(await typeAsOps(cluster, init)).toContain(`Next: ${renew}`);
+    const terminal: RunningCommand = startAsOps(cluster, renew, {
+      onLine: (line) => void (line.includes("[restart]") && terminal.stop("SIGKILL")),
+    });
+    const { code, out } = await terminal.result;
+    expect(code, out).toBe(-1);
 
-    expect(
-      steps.map(({ command }) => command),
-      transcript(steps),
-    ).toEqual(commands.slice(0, -1));
+    const status = await typeAsOps(cluster, overview, 3);
+    expect(status).toContain("is still running");
+    const [follow = ""] = /sudo .*$/.exec(status.trimEnd()) ?? [];
+    expect(await typeAsOps(cluster, follow)).toMatch(/^Done: \d+ certificates renewed and verified/m);
     await cluster.prove();
-    const verified = await cluster.ssh("m1", `${enter} && ${commands.at(-1)}`);
-    expect(verified.code, verified.out + verified.err).toBe(0);
+    await typeAsOps(cluster, verify);
   });
 });
