@@ -1,7 +1,7 @@
 // Finds the SSH settings that `init` writes, by trying them.
+import { isUser } from "../../core/config/config-values.ts";
 import type { DraftSsh } from "../../core/model/cluster/cluster-draft.ts";
 import { type AppError, isAppError } from "../../core/model/errors.ts";
-import { isUser } from "../../core/config/config-values.ts";
 import { openSshHost, type SshHost } from "../../drivers/ssh/open-ssh-host.ts";
 import { findInvokingUser } from "../../drivers/system/invoking-user.ts";
 import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";

@@ -15,7 +15,14 @@ import {
   problem,
   text,
 } from "../config/config-schema.ts";
-import { isHost, isJump, isPort, isUser, resolveConfigPath, resolveOptionalPath } from "../config/config-values.ts";
+import {
+  isHost,
+  isJump,
+  isPort,
+  isUser,
+  resolveConfigPath,
+  resolveOptionalPath,
+} from "../config/config-values.ts";
 import type { NodeConnection } from "../model/cluster/cluster.ts";
 
 const sshFields = {

@@ -256,7 +256,7 @@ export function openSshHost(options: OpenSshHostOptions): SshHost {
     if (askSudoPassword) sudoPassword ??= () => (known = askSudoPassword)();
     failedLogin = null;
     try {
-      await host.sh(":", { signal });
+      await host.sh(":", { label: "login", signal });
     } catch (error) {
       if (isAppError(error)) failedLogin = error;
       throw error;
@@ -269,8 +269,16 @@ export function openSshHost(options: OpenSshHostOptions): SshHost {
   return {
     ...host,
     logIn,
-    readSetting: async (keyword) => (await readSshSettings(ssh, destination))(keyword),
-    storeHostKey: (fingerprint) => storeHostKey(ssh, destination, fingerprint),
+    readSetting: async (keyword) =>
+      (
+        await track({ kind: "ssh-login", node: name, subject: "ssh -G" }, () =>
+          readSshSettings(ssh, destination),
+        )
+      )(keyword),
+    storeHostKey: (fingerprint) =>
+      track({ kind: "ssh-login", node: name, subject: "known_hosts" }, () =>
+        storeHostKey(ssh, destination, fingerprint),
+      ),
   };
 }
 

@@ -1,7 +1,11 @@
 // The interactive steps of a login, against a real sshd.
-import { readFileSync } from "node:fs";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { spawn } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { generateMarkerToken } from "../../../src/drivers/ssh/local-host.ts";
+import { openFrameShell } from "../../../src/drivers/ssh/open-frame-shell.ts";
 import { openSshHost } from "../../../src/drivers/ssh/open-ssh-host.ts";
+import { freshFolder } from "../../support/fixtures.ts";
 import { needs } from "../../support/prerequisites.ts";
 import { startSshd } from "../../support/sshd.ts";
 
@@ -51,4 +55,25 @@ describe("a login", needs("ssh-server"), () => {
     await expect(host.sh(":")).rejects.toMatchObject({ code: "host-key-unknown" });
     expect(await host.sh(":")).toMatchObject({ code: 0 });
   });
+});
+
+it("does not count the time at the password prompt toward the deadline", async () => {
+  const bin = freshFolder();
+  writeFileSync(`${bin}/sudo`, '#!/bin/sh\nprintf %s "$3" >&2; read -r _; shift 3; exec "$@"\n', {
+    mode: 0o755,
+  });
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const password = vi.fn(async () => {
+    await vi.advanceTimersByTimeAsync(60_000);
+    return "secret";
+  });
+  const shell = await openFrameShell({
+    markerToken: generateMarkerToken(),
+    start: (code) => spawn("sh", ["-c", code], { env: { PATH: `${bin}:/usr/bin:/bin` } }),
+    timeoutMs: 30_000,
+    sudo: { password },
+  });
+  shell.drop();
+  expect(password).toHaveBeenCalledOnce();
 });

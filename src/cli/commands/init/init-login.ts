@@ -1,11 +1,11 @@
 // Turns the SSH flags of `init` into the settings of the cluster file, tries them, and reports the failures.
 import { resolve } from "node:path";
 import { type FoundLogin, findLogin } from "../../../app/target/find-login.ts";
+import { isJump, isPort, isUser } from "../../../core/config/config-values.ts";
 import type { ClusterDraft, DraftSsh } from "../../../core/model/cluster/cluster-draft.ts";
 import { AppError, codedError } from "../../../core/model/errors.ts";
 import { foreignText } from "../../../core/model/reason.ts";
 import { groupByProblem } from "../../../core/model/shared-problem.ts";
-import { isJump, isPort, isUser } from "../../../core/config/config-values.ts";
 import { isUnderSudo } from "../../../report/sudo.ts";
 import { renderError } from "../../../report/text/error-text.ts";
 import { askPasswords, createLoginPrompts } from "../../options/login-prompts.ts";
