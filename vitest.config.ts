@@ -17,7 +17,7 @@ const quick = [
 
 /** `npm run test:release`. The files outside test/release run again, with more cases (test/support/release-tier.ts). */
 const release = [
-  "test/{crash,release}/**/*.test.ts",
+  "test/{crash,observations,release}/**/*.test.ts",
   "test/compatibility/operations.integration.test.ts",
   "test/lab/{faults,member-faults,one-host,rotate}.integration.test.ts",
   "test/cli/{next-step,reissue-secret}.integration.test.ts",

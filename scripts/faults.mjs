@@ -41,6 +41,13 @@ export const faults = {
     faulty: "voters >= needed",
     test: "test/core/plan/quorum-reachability.test.ts",
   },
+  "unknown-means-outage": {
+    harm: "A healthy etcd that cannot be probed is restarted on all nodes together",
+    file: "src/core/plan/common/arrange.ts",
+    correct: 'quorum === "bad" ||',
+    faulty: 'quorum !== "good" ||',
+    test: "test/observations/planning.test.ts",
+  },
   "journal-joins-torn-line": {
     harm: "A resume appends to a half-written journal entry, which damages the journal",
     file: "src/engine/journal/journal.ts",

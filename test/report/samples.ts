@@ -543,6 +543,7 @@ export const refusalCodes = Object.keys({
   "platform-too-old": 0,
   "platform-not-here": 0,
   "process-not-startable": 0,
+  "not-observed": 0,
   "quorum-out-of-reach": 0,
   "members-missing": 0,
   "shared-file-wrong": 0,

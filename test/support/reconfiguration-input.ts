@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { withDiscovery } from "../../src/app/snapshot/gather.ts";
 import { mergeFacts } from "../../src/core/checks/merge-facts.ts";
-import { unknown } from "../../src/core/model/observation.ts";
+import { bad } from "../../src/core/model/observation.ts";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
 import type { Replacement } from "../../src/core/model/plan/reconfiguration.ts";
 import { makeReason } from "../../src/core/model/reason.ts";
@@ -72,7 +72,7 @@ export async function readCluster({
   const clusterInput = {
     live: nodes.map(({ live }) => live),
     members: isDown
-      ? read.map((node) => ({ node, answer: { unreachable: unknown(makeReason("timed-out")) } }))
+      ? read.map((node) => ({ node, answer: { unreachable: bad(makeReason("connection-refused")) } }))
       : [],
     takesSnapshot: true,
     acceptOutage: false,

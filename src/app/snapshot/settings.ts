@@ -1,12 +1,16 @@
 // Reads what a reconfiguration needs in addition to the snapshot of a renewal.
 import type { CsrFacts } from "../../core/checks/in-cluster/facts.ts";
+import { hasFailedServer } from "../../core/checks/nodes/failure-evidence.ts";
 import { tryParseEndpoint } from "../../core/formats/hosts.ts";
 import type { NodeName } from "../../core/model/address.ts";
+import { isServerEvidence } from "../../core/model/classify-error.ts";
 import { hasHealthyApiServer } from "../../core/model/cluster/live.ts";
 import type { RegisteredNode } from "../../core/model/cluster/registered-node.ts";
 import { distinct } from "../../core/model/distinct.ts";
 import { isAppError, orError } from "../../core/model/errors.ts";
+import { type Reason, isSystemCode } from "../../core/model/reason.ts";
 import { findReadinessApis } from "../../core/plan/common/readiness.ts";
+import { findServers } from "../../core/plan/copies/stages.ts";
 import { type ReconfigurationInput, refuseReconfiguration } from "../../core/plan/reconfigure/input.ts";
 import { discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
 import { discoverSettings } from "../../drivers/discovery/files/settings.ts";
@@ -45,14 +49,22 @@ export async function readSettings(
   };
 }
 
+/** Returns null if the API is down. Several checks are skipped then, so any other failure is thrown. */
 async function readNames({ target, facts, live, store }: SnapshotWithFacts): Promise<CsrFacts | null> {
-  const servers = findReadinessApis(facts, live.filter(hasHealthyApiServer), new Set()).apis;
+  const healthy = live.filter(hasHealthyApiServer);
+  const hasFailure = live.some((one) => hasFailedServer(facts, one));
+  const servers =
+    healthy.length > 0 || hasFailure
+      ? findReadinessApis(facts, healthy, new Set()).apis
+      : findServers({ facts, live, replaced: new Set() });
   if (servers.length === 0) return null;
   const request = { place: { id: "cluster", servers }, path: "/readyz" } as const;
   const names = await orError(
     tryServers(target, store, request, (client) => readClusterNames(client).finally(() => client.close())),
   );
-  return isAppError(names) ? null : names;
+  if (!isAppError(names)) return names;
+  if (hasFailure || isServerEvidence(names)) return null;
+  throw names;
 }
 
 async function readNodesFromEtcd({ nodes }: Snapshot): Promise<readonly RegisteredNode[]> {
@@ -61,24 +73,42 @@ async function readNodesFromEtcd({ nodes }: Snapshot): Promise<readonly Register
   return (database && (await readStoredNodes(database.read))) ?? [];
 }
 
-/** Returns the nodes from which `HOST:PORT` does not lead to one of the cluster's API servers. */
+export interface MissingAccess {
+  readonly node: NodeName;
+  /** Why the endpoint could not be tested. Null if it is known to lead elsewhere or nowhere. */
+  readonly unknown: Reason | null;
+}
+
+/** Returns the nodes from which `HOST:PORT` was not seen to lead to one of the cluster's API servers. */
 export async function listNodesWithoutAccess(
   { nodes, live: all }: Snapshot,
   address: string,
-): Promise<readonly NodeName[]> {
+): Promise<readonly MissingAccess[]> {
   const endpoint = tryParseEndpoint(address);
-  const known = new Set(
-    all.flatMap(({ inventory, served }) =>
-      inventory.processes
-        .filter(({ consumer }) => consumer === "kube-apiserver")
-        .flatMap(({ endpoints }) => endpoints)
-        .map(({ id }) => served.get(id))
-        .flatMap((found) => (found?.state === "served" ? found.certificateSha256 : [])),
-    ),
+  const own = all.flatMap(({ inventory, served }) =>
+    inventory.processes
+      .filter(({ consumer }) => consumer === "kube-apiserver")
+      .flatMap(({ endpoints }) => endpoints)
+      .flatMap(({ id }) => served.get(id) ?? []),
   );
-  const failed = await inParallel(nodes, maxConcurrentNodes, async ({ name, live }) => {
-    const found = endpoint && (await live?.port.probes.served(endpoint));
-    return found?.state === "served" && known.has(found.certificateSha256) ? [] : [name];
-  });
+  const known = new Set(own.flatMap((found) => (found.state === "served" ? found.certificateSha256 : [])));
+  // An unfamiliar certificate may be that of an API server which could not be probed.
+  const unprobed = own.find((found) => found.state === "unknown")?.reason ?? null;
+  const failed = await inParallel(
+    nodes,
+    maxConcurrentNodes,
+    async ({ name: node, live }): Promise<readonly MissingAccess[]> => {
+      if (!endpoint || !live) return [{ node, unknown: null }];
+      const found = await live.port.probes.served(endpoint);
+      if (found.state === "served")
+        return known.has(found.certificateSha256) ? [] : [{ node, unknown: unprobed }];
+      // An address that no machine has can only time out. `network.probe` tells that apart from a failure of the link to the node.
+      const isGone =
+        found.state === "bad" ||
+        isSystemCode(found.reason, "ENOTFOUND", "EAI_AGAIN") ||
+        (await live.port.network?.probe(endpoint))?.state === "absent";
+      return [{ node, unknown: isGone ? null : found.reason }];
+    },
+  );
   return failed.flat();
 }

@@ -14,7 +14,7 @@ import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { type Failure, bad, unknown } from "../../core/model/observation.ts";
 import { isExpired } from "../../core/model/pki/validity.ts";
-import { foreignText, makeReason } from "../../core/model/reason.ts";
+import { foreignText, makeReason, joinReasons } from "../../core/model/reason.ts";
 import { openEtcdMember } from "../../drivers/etcd/etcd-member.ts";
 import { openApiServer } from "../../drivers/kubernetes/probes/api-server.ts";
 import { openNodeNetwork } from "../../drivers/network/node-network.ts";
@@ -171,7 +171,7 @@ async function checkSupervisor(processes: NodeProcesses, consumer: string): Prom
     return reason ? bad(reason) : null;
   } catch (error) {
     if (!isAppError(error)) throw error;
-    return unknown(toFailureReason(error));
+    return toUnknown(error);
   }
 }
 
@@ -197,7 +197,12 @@ async function observe(processes: NodeProcesses, consumer: string): Promise<Omit
       state: "unknown",
       through: error.code,
       startedAt: null,
-      healthFailure: unknown(toFailureReason(error)),
+      healthFailure: toUnknown(error),
     };
   }
+}
+
+function toUnknown(error: AppError): Failure {
+  const tried = isAppError(error, "process-unknowable") ? error.params.tried : [];
+  return unknown(tried.length > 0 ? joinReasons(tried) : toFailureReason(error));
 }

@@ -20,6 +20,8 @@ const serverFaults: ReadonlySet<EndpointFault> = new Set([
 const serverCodes =
   /^(?:ECONNREFUSED|EPROTO|HPE_\w+|ERR_SSL_(?:.*ALERT_.*|WRONG_VERSION_NUMBER|PACKET_\w+))$/;
 
+const gatewayTimeout = 504;
+
 export function classifyError(error: AppError): Failure {
   return { state: isServerEvidence(error) ? "bad" : "unknown", reason: toFailureReason(error) };
 }
@@ -27,6 +29,7 @@ export function classifyError(error: AppError): Failure {
 export function isServerEvidence(error: unknown): boolean {
   if (isAppError(error, "endpoint-unreachable"))
     return serverFaults.has(error.params.reason) || isServerEvidence(error.cause);
-  if (isAppError(error, "api-refused")) return error.params.status >= 500;
+  if (isAppError(error, "api-refused"))
+    return error.params.status >= 500 && error.params.status !== gatewayTimeout;
   return error instanceof Error && "code" in error && serverCodes.test(String(error.code));
 }

@@ -28,3 +28,14 @@ export function unknown(reason: Reason): Unknown {
 export function isFailure(observation: { readonly state: string }): observation is Failure {
   return observation.state === "bad" || observation.state === "unknown";
 }
+
+/** Checks whether a probe got as far as the listener's port, whatever it found there. */
+export function hasReached({
+  state,
+  isSilent,
+}: {
+  readonly state: string;
+  readonly isSilent?: true;
+}): boolean {
+  return state !== "unknown" || isSilent === true;
+}

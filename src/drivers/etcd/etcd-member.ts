@@ -8,9 +8,10 @@ import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError, isAppError, orError } from "../../core/model/errors.ts";
 import type { Failure } from "../../core/model/observation.ts";
 import { makeReason } from "../../core/model/reason.ts";
-import type { DataSize, EtcdMember, SavedEtcdData } from "../../engine/ports/live.ts";
+import type { DataSize, EtcdMember, SavedEtcdData, EtcdTarget } from "../../engine/ports/live.ts";
 import { writeFailed } from "../files/directory-handles.ts";
 import type { Dial } from "../network/dial.ts";
+import { isTimeout } from "../network/grpc-status.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
 import { classifyEtcdError } from "./classify-etcd-error.ts";
 import { listColdCopyFiles as listColdFiles } from "./etcd-cold-copy.ts";
@@ -46,12 +47,7 @@ export function openEtcdMember(dataRoot: string, remote?: RemoteEtcdAccess): Etc
       requestSequentially(target, within(getDeadlineMs("etcdSnapshot")), (etcd) =>
         snapshot(etcd, file, signal),
       ),
-    readStatus: (target, signal) =>
-      readMember(() =>
-        requestHedged(target, within(getDeadlineMs("etcdRequest")), (etcd) =>
-          readMemberStatus(etcd, withSignal(signal)),
-        ),
-      ),
+    readStatus: (target, signal) => readMember(target, within(getDeadlineMs("etcdRequest")), signal),
     moveLeader: (target, memberId, signal) =>
       requestSequentially(target, within(getDeadlineMs("etcdRequest")), (etcd) =>
         etcd.moveLeader(BigInt(memberId), withSignal(signal)),
@@ -80,13 +76,32 @@ export function openEtcdMember(dataRoot: string, remote?: RemoteEtcdAccess): Etc
   };
 }
 
-async function readMember(query: () => Promise<MemberReading["answer"]>): Promise<MemberReading["answer"]> {
-  try {
-    return await query();
-  } catch (error) {
-    if (isAppError(error)) return { unreachable: classifyEtcdError(error) };
-    throw error;
-  }
+async function readMember(
+  target: EtcdTarget,
+  { dial, ...options }: EtcdOptions,
+  signal?: AbortSignal,
+): Promise<MemberReading["answer"]> {
+  let isConnected = dial === undefined;
+  const watched: Dial | undefined =
+    dial &&
+    (async (...request) => {
+      const stream = await dial(...request);
+      isConnected = true;
+      return stream;
+    });
+  const answer = await orError(
+    requestHedged(target, { ...options, dial: watched }, (etcd) =>
+      readMemberStatus(etcd, withSignal(signal)),
+    ),
+  );
+  if (!isAppError(answer)) return answer;
+  const failure = classifyEtcdError(answer);
+  return {
+    unreachable:
+      failure.state === "unknown" && isConnected && isTimeout(answer)
+        ? { ...failure, isSilent: true }
+        : failure,
+  };
 }
 
 async function snapshot(etcd: Etcd, path: string, signal?: AbortSignal): Promise<SavedEtcdData> {

@@ -1,5 +1,6 @@
 // Derives the status of a gRPC call from its headers or trailers, or else from HTTP.
 import { constants } from "node:http2";
+import { isAppError } from "../../core/model/errors.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
 
 /** The gRPC status codes that Perennial uses (grpc/grpc, doc/statuscodes.md). */
@@ -65,4 +66,10 @@ export function statusOfReset(code: number): { readonly code: number; readonly m
     default:
       return { code: grpcStatus.internal, message };
   }
+}
+
+/** Checks whether a call, or the connection for it, has timed out. */
+export function isTimeout(error: unknown): boolean {
+  if (isAppError(error, "rpc-failed")) return error.params.status === grpcStatus.deadlineExceeded;
+  return isAppError(error, "endpoint-unreachable") && error.params.reason === "timeout";
 }

@@ -1,7 +1,8 @@
 // Determines which container runtime the kubelet uses. Several are often installed, but only one runs the pods.
 import { toFailureReason } from "../../core/model/error-reason.ts";
-import { AppError } from "../../core/model/errors.ts";
+import { AppError, isAppError, orError } from "../../core/model/errors.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
+import { isTimeout } from "../network/grpc-status.ts";
 import { batchCalls } from "../system/batch-calls.ts";
 import type { PodListing, PodRuntime } from "./pod-runtime.ts";
 
@@ -38,11 +39,21 @@ export function openRuntimeChoice(
   return {
     async choose(consumer, wanted, signal, namespace) {
       const tried = [...absent];
+      let hasTimedOut = false;
       const responses: ChosenRuntime[] = [];
       const order = [...runtimes].sort((a, b) => Number(b === preferred) - Number(a === preferred));
       for (const runtime of order) {
-        const response = await tryList(runtime, tried, signal, namespace);
-        if (response === null) continue;
+        const response = await orError(
+          runtime.list(signal, namespace).then((listing) => ({ runtime, listing })),
+        );
+        if (isAppError(response)) {
+          signal?.throwIfAborted();
+          tried.push(
+            makeReason("with-subject", { subject: runtime.through, cause: toFailureReason(response) }),
+          );
+          hasTimedOut ||= isTimeout(response.cause);
+          continue;
+        }
         // Keep this runtime even if it lists nothing during a restart. A less capable client could see the new container first.
         if (runtime === preferred) return response;
         responses.push(response);
@@ -50,9 +61,10 @@ export function openRuntimeChoice(
         preferred = runtime;
         return response;
       }
+      // The pods may be in the runtime that has timed out, so another one's empty listing does not show that they are gone.
       const chosen =
         responses.find(({ listing }) => listing.containers.length + listing.sandboxes.length > 0) ??
-        responses[0];
+        (hasTimedOut ? undefined : responses[0]);
       if (!chosen) throw new AppError("process-unknowable", { consumer, tried });
       return chosen;
     },
@@ -72,20 +84,4 @@ function withSharedListings(runtime: PodRuntime): PodRuntime {
         ? listSystemPods(null)
         : runtime.list(signal, namespace),
   };
-}
-
-async function tryList(
-  runtime: PodRuntime,
-  tried: Reason[],
-  signal: AbortSignal | undefined,
-  namespace: string | undefined,
-): Promise<ChosenRuntime | null> {
-  try {
-    return { runtime, listing: await runtime.list(signal, namespace) };
-  } catch (error) {
-    if (!(error instanceof AppError)) throw error;
-    signal?.throwIfAborted();
-    tried.push(makeReason("with-subject", { subject: runtime.through, cause: toFailureReason(error) }));
-    return null;
-  }
 }

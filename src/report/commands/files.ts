@@ -55,6 +55,7 @@ const nodeWideRefusals: ReadonlySet<RefusalCode> = new Set([
   "outage-not-accepted",
   "node-unreachable",
   "manifest-missing",
+  "not-observed",
   "quorum-out-of-reach",
   "members-missing",
   "shared-file-wrong",

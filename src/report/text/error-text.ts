@@ -130,6 +130,7 @@ function counted({ code, params }: AppError): ErrorParams[ErrorCode] {
 const namesItsSubject: ReadonlySet<Refusal["code"]> = new Set([
   "outage-not-accepted",
   "node-unreachable",
+  "not-observed",
   "quorum-out-of-reach",
   "members-missing",
   "manifest-missing",

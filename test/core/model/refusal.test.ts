@@ -74,6 +74,12 @@ const cases: { readonly [C in RefusalCode]: readonly [Omit<Refusal<C>, "code">, 
     { error },
   ],
   "manifest-missing": [{ ...node, path: "/m/etcd.yaml", component: "etcd" }, "m1", "/m/etcd.yaml", "etcd"],
+  "not-observed": [
+    { slots: ["m1/etcd"], reason: foreignText("late"), mayBeHung: true },
+    "m1/etcd",
+    "hung",
+    "late",
+  ],
   "quorum-out-of-reach": [{ nodes: ["m3", "m4"], ...quorum }, "m3, m4", "m1, m2", "3/5"],
   "members-missing": [
     {

@@ -82,14 +82,14 @@ describe("restarts", () => {
     expect(reasonsOf("kube-apiserver", decisions)).toEqual([{ code: "unwell", ailment: healthFailure }]);
   });
 
-  it("give a health check timeout as the reason only if there is no other reason", () => {
+  it("are not caused by a health check timeout alone", () => {
     const late = withProcess(base.healthy, {
       consumer: "kube-scheduler",
       healthFailure: unknown(
         makeReason("no-response", { request: "/healthz", cause: makeReason("timed-out") }),
       ),
     });
-    expect(of("kube-scheduler", decide(late))).toBe("bounce unwell");
+    expect(of("kube-scheduler", decide(late))).toBe("keep nothing-changes");
     expect(of("kube-scheduler", decide(late, ["scheduler.conf"]))).toBe("bounce reads-once");
   });
 

@@ -17,6 +17,7 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
+import { isReason } from "../../../src/core/model/reason.ts";
 import { openEtcdMember } from "../../../src/drivers/etcd/etcd-member.ts";
 import type { EtcdTarget } from "../../../src/engine/ports/live.ts";
 import type { LabPair } from "../../../src/lab/lab-issuer.ts";
@@ -78,14 +79,14 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
     const peer = { id: "peers" in listed ? listed.peers[0]!.id : "", peerUrls: ["https://127.0.0.2:2380"] };
     expect(await member.updatePeer(target(), peer)).toBeNull();
     expect(await member.listPeers(target())).toEqual({ peers: [peer] });
-    expect(await member.updatePeer(target(), { ...peer, id: "1" })).toMatchObject({ state: "unknown" });
+    expect(await member.updatePeer(target(), { ...peer, id: "1" })).toSatisfy(isReason);
   });
 
   it("is unhealthy for a client that pins another key, or whose certificate is missing or expired", async () => {
     expect(await member.checkHealth(target({ serverKeys: ["00".repeat(32)] }))).toMatchObject({
       state: "unknown",
     });
-    expect(await member.checkHealth(target({ serverKeys: [] }))).toMatchObject({ state: "unknown" });
+    expect(await member.checkHealth(target({ serverKeys: [] }))).toMatchObject({ state: "bad" });
     expect(await member.checkHealth(target({ identity: null }))).toMatchObject({ state: "unknown" });
     const old = await clientPair(made.ca, expired);
     expect(await member.checkHealth(target({ identity: old }))).toMatchObject({ state: "unknown" });

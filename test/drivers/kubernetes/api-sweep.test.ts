@@ -89,7 +89,7 @@ describe("a request for a log", () => {
     expect(swept).toEqual({
       attempts,
       logs: {
-        state: "failed",
+        state: status === 403 ? "unknown" : "bad",
         reason: makeReason("unexpected-response", {
           request: "GET /api/v1/namespaces/kube-system/pods/a/log",
           response: String(status),

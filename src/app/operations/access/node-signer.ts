@@ -14,6 +14,7 @@ import { isSignedBy, keyMatches } from "../../../core/pki/verify.ts";
 import type { ClusterTrust, Credentials } from "../../../core/plan/access/plan-refresh.ts";
 import { encodeBundle } from "../../../core/plan/access/refreshed-files.ts";
 import { backdateMs } from "../../../core/plan/access/signing-limits.ts";
+import { refuseForbidden } from "../../../core/plan/common/forbidden-files.ts";
 import { newSerial } from "../../../engine/steps/files/issuing.ts";
 import { keepsIssuedUsers } from "../../snapshot/issued-users.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
@@ -49,6 +50,7 @@ export function withNodeSigner<T>(
 ): Promise<T> {
   return withSnapshot(target, { at, issuedUsers: true, requiresRenewable: true }, async (read) => {
     const { facts, unread } = read;
+    if (facts !== null) refuseForbidden(facts, "ca");
     const cas = [...(facts?.authorities.values() ?? [])].filter(
       ({ slot, signing }) => slot.name === "ca" && signing !== null && signing.notAfter > at,
     );

@@ -2,12 +2,13 @@
 import { AppError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { Redirect } from "../../../core/model/plan/reconfiguration.ts";
+import { refuseForbidden } from "../../../core/plan/common/forbidden-files.ts";
 import { type ReconfigurationInput, refuseReconfiguration } from "../../../core/plan/reconfigure/input.ts";
 import { planAddressChange } from "../../../core/plan/reconfigure/plan-address-change.ts";
 import { planKubeletServing } from "../../../core/plan/reconfigure/plan-kubelet-serving.ts";
 import { type AddressRequest, resolveChange } from "../../../core/plan/reconfigure/resolve-change.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
-import { listNodesWithoutAccess, readSettings } from "../../snapshot/settings.ts";
+import { listNodesWithoutAccess, readSettings, type MissingAccess } from "../../snapshot/settings.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { Target } from "../../target/target.ts";
 import {
@@ -38,8 +39,9 @@ export function planAddressChangeFor(
       listNodesWithoutAccess(snapshot, to),
       listNodesWithoutAccess(snapshot, from),
     ]);
-    if (withoutNew.length > 0) throw refuseReconfiguration("endpoint-unreachable", withoutNew.join(", "), to);
-    return planAddressChange(input, change, withoutOld.length === snapshot.nodes.length);
+    refuseWithoutAccess(withoutNew, to);
+    const isOldGone = withoutOld.filter(({ unknown }) => unknown === null).length === snapshot.nodes.length;
+    return planAddressChange(input, change, isOldGone);
   });
 }
 
@@ -65,6 +67,7 @@ async function withInput(
     if (read.unread.length > 0 && asked.skipsUnreachable !== true)
       throw new AppError("refused", { refusals: unreachableNodes(read) });
     const snapshot = withPlanFacts(read);
+    refuseForbidden(snapshot.facts, "admin.conf");
     // A certificate is renewed along the way only if the run could not succeed with it.
     const request = { ...withConfiguredValidity(asked.request, snapshot), withinSeconds: 0 };
     const frame = buildFrame(snapshot, asked);
@@ -77,4 +80,15 @@ async function checkRedirects({ nodes }: Snapshot, redirects: readonly Redirect[
   for (const { name, live } of nodes)
     if (live?.facts.inventory.etcd != null && (await live.port.network?.canRedirect(redirects)) !== true)
       throw refuseReconfiguration("no-redirect", name, redirects.map(({ from }) => from).join(", "));
+}
+
+function refuseWithoutAccess(missing: readonly MissingAccess[], endpoint: string): void {
+  const nodes = missing.flatMap(({ node, unknown }) => (unknown === null ? node : []));
+  if (nodes.length > 0) throw refuseReconfiguration("endpoint-unreachable", nodes.join(", "), endpoint);
+  const refusals = missing.flatMap(({ node, unknown: reason }) =>
+    reason
+      ? [{ code: "not-observed" as const, slots: [`${node}/${endpoint}`], reason, mayBeHung: false }]
+      : [],
+  );
+  if (refusals.length > 0) throw new AppError("refused", { refusals });
 }

@@ -5,6 +5,7 @@ import { AppError } from "../../../core/model/errors.ts";
 import type { Plan, RenewRequest } from "../../../core/model/plan/plan.ts";
 import type { Survey } from "../../../core/model/plan/stage.ts";
 import { makeReason, noReason } from "../../../core/model/reason.ts";
+import { refuseForbidden } from "../../../core/plan/common/forbidden-files.ts";
 import { allSteps } from "../../../core/plan/common/steps.ts";
 import { replacedSlots, withStages, listNamedObjects } from "../../../core/plan/copies/stages.ts";
 import { previewStages, stagesFor } from "../../snapshot/api/stage-previews.ts";
@@ -24,6 +25,7 @@ export async function planStages(snapshot: SnapshotWithFacts, plan: Plan, isByHa
     listNamedObjects(request).length === 0 ? [] : (await readTrustHistory(snapshot)).rotations;
   const stages = stagesFor(snapshot, { request, pastRotations, replaced: replacedSlots(plan) });
   const [object] = request.namedSecrets ?? [];
+  if (object !== undefined && stages.length === 0) refuseForbidden(snapshot.facts, "admin.conf");
   if (object !== undefined && (isByHand || stages.length === 0))
     throw new AppError("reissue-refused", { object, why: stages.length === 0 ? "no-node" : "by-hand" });
   if (stages.length === 0 && asksForStages(request)) {

@@ -79,9 +79,8 @@ export function listPlanNeeds(
 }
 
 /**
- * Adds the clock evidence and a supplied CA key to the facts. Every planner gets its facts here, and takes a failed probe for a
- * failed process.
- * @throws AppError `refused` if no node could be read, `tunnel-refused` if a node could not be probed
+ * Adds the clock evidence and a supplied CA key to the facts. Every planner gets its facts here.
+ * @throws AppError `refused` if no node could be read, `tunnel-refused` if a node has no means to reach its listeners
  */
 export function withPlanFacts(snapshot: Snapshot): SnapshotWithFacts {
   const { facts, clock, authorityKey } = snapshot;
@@ -159,12 +158,17 @@ function asData({ name, error }: UnreadNode): Parameters<typeof refuseUnreachabl
 export function buildFrame(snapshot: Snapshot, asked: PlanChoices): PlanFrame {
   const { target, nodes, unread, live, members } = snapshot;
   const outsideMembers = asked.acceptOutage === true ? [] : snapshot.outsideMembers;
+  const restartsSilent = asked.acceptOutage === true;
   const takesSnapshot =
     asked.request.noSnapshot !== true && nodes.every(({ place }) => place.canKeepSnapshot !== false);
   if (target.kind !== "cluster") {
     const [own] = live;
     const { root } = singlePlace(target);
-    return { toolVersion, root, ...(own ? { live: { facts: own, takesSnapshot, outsideMembers } } : {}) };
+    return {
+      toolVersion,
+      root,
+      ...(own ? { live: { facts: own, takesSnapshot, outsideMembers, restartsSilent } } : {}),
+    };
   }
   const { acceptOutage = false, skipsUnreachable = false, minReady, batch } = asked;
   const many = {
@@ -173,6 +177,7 @@ export function buildFrame(snapshot: Snapshot, asked: PlanChoices): PlanFrame {
     members,
     outsideMembers,
     acceptOutage,
+    restartsSilent,
     unreachable: unread.map(asData),
     skipsUnreachable,
     workers: listWorkers(target),

@@ -81,7 +81,7 @@ async function readCluster(
   // With the operator's kubeconfig, no snapshot of the nodes follows.
   if (selectedKubeconfig(target) !== null) discardFiles(target);
   try {
-    return await readInClusterFacts(target, { at, scope: wholeCluster, probes, signal });
+    return await readInClusterFacts(target, { at, scope: wholeCluster, probes, signal, isForPlan: true });
   } catch (error) {
     if (!isAppError(error, "needs-probe") && !isAppError(error, "not-a-node")) throw error;
     throw new AppError("repair-needs-api", { targets: targets.map(formatRepairTarget) }, { cause: error });

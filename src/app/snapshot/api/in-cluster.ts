@@ -7,6 +7,7 @@ import type { InClusterScope } from "../../../core/model/cluster/in-cluster.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import type { ApiPlace } from "../../../core/model/plan/stage.ts";
+import { refuseForbidden } from "../../../core/plan/common/forbidden-files.ts";
 import { findServers } from "../../../core/plan/copies/stages.ts";
 import { readWithKubeconfig } from "../../../drivers/kubernetes/in-cluster/read-connection.ts";
 import { tryReadInCluster, emptyFacts } from "../../../drivers/kubernetes/in-cluster/read-in-cluster.ts";
@@ -21,6 +22,8 @@ export interface InClusterRequest {
   readonly scope: InClusterScope;
   /** False to skip the TLS handshakes with pods. */
   readonly probes: boolean;
+  /** Set by a planner, for which a forbidden kubeconfig is a refusal. */
+  readonly isForPlan?: true;
   readonly signal: AbortSignal;
 }
 
@@ -66,6 +69,7 @@ async function readFromNodes(target: Target, request: InClusterRequest): Promise
   return withSnapshot(target, { at: request.at, live: { processes: "configured" } }, (snapshot) => {
     const { facts, unread } = snapshot;
     if (facts === null) throw unread[0]?.error ?? new TypeError("a target without a place");
+    if (request.isForPlan) refuseForbidden(facts, "admin.conf");
     return readThroughNodes({ ...snapshot, facts }, request);
   });
 }

@@ -134,6 +134,8 @@ interface RefusalFields<E> {
   "node-unreachable": ForNodes & Cause & { readonly canBeSkipped: boolean; readonly error?: E };
   /** `path` is where the kubelet expects the manifest. */
   "manifest-missing": ForNodes & { readonly path: string; readonly component: string };
+  /** `slots` are processes, endpoints, files or API resources. With `mayBeHung`, `--accept-outage` treats them as down. */
+  "not-observed": ForSlots & Cause & { readonly mayBeHung: boolean };
   /** `nodes` are unreachable. */
   "quorum-out-of-reach": ForNodes & PartialQuorum;
   /** `authorities` are the CAs that the plan was to renew. */

@@ -16,7 +16,8 @@ import {
   controllerManagerConsumer,
   findConsumerKind,
 } from "../../checks/nodes/consumers.ts";
-import { checkEtcdQuorum, quorumSize } from "../../checks/nodes/quorum.ts";
+import { assessQuorum, isReachable } from "../../checks/nodes/failure-evidence.ts";
+import { quorumSize, countVoters } from "../../checks/nodes/quorum.ts";
 import type { NodeName } from "../../model/address.ts";
 import type { LiveFacts, LiveInventory, ProcessSlot } from "../../model/cluster/live.ts";
 import type { MemberReading, OutsideMember } from "../../model/cluster/quorum.ts";
@@ -61,6 +62,8 @@ export interface ClusterPlanInput {
    */
   readonly outsideMembers?: readonly OutsideMember[];
   readonly acceptOutage: boolean;
+  /** True if the operator has accepted that the processes which do not respond are restarted. */
+  readonly restartsSilent?: boolean;
   /** True if no kubelet can reach the API before it restarts. The plan then uses the outage order even if etcd is healthy. */
   readonly isDown?: boolean;
   /** Nodes that could not be read. */
@@ -109,16 +112,22 @@ export function planWorkerBatches(
 }
 
 /**
- * Checks whether the plan must recover etcd from an outage. That is the case if etcd has no quorum, or if too few members
+ * Checks whether the plan must recover etcd from an outage. That is the case if its quorum is known to be lost, or if too few members
  * have valid certificates to keep the quorum once they reconnect.
  */
-function needsOutage(facts: Facts, { live, members }: ClusterPlanInput): boolean {
-  if (members.length > 0 && checkEtcdQuorum(members).length > 0) return true;
-  const etcds = live.flatMap(({ inventory }) =>
+function needsOutage(facts: Facts, part: ClusterPlanInput): boolean {
+  const quorum = assessQuorum(facts, part);
+  if (quorum === "bad" || (quorum === "unknown" && part.acceptOutage && mayBeHung(part))) return true;
+  const etcds = part.live.flatMap(({ inventory }) =>
     inventory.processes.filter((each) => each.consumer === "etcd"),
   );
   const valid = etcds.filter(({ reads }) => !reads.some((slot) => isSlotRefused(facts, slot)));
   return etcds.length > 0 && valid.length < quorumSize(etcds.length);
+}
+
+/** Checks whether no etcd member works although all can be reached. Only then may the operator declare an outage. */
+export function mayBeHung({ live, members }: ClusterPlanInput): boolean {
+  return countVoters(members).healthy === 0 && live.every((one) => isReachable(one, "etcd"));
 }
 
 /** The steps and the node data from which `arrange` builds the ordered phases of a plan. */
@@ -337,9 +346,12 @@ function withoutEtcdHealthCheck(step: RestartStep): RestartStep {
  * Returns the nodes whose etcd member the plan stops, if stopping these members makes etcd lose quorum. Returns an empty list if
  * the plan causes no loss of quorum.
  */
-export function outageMembers(phases: readonly Phase[], { members, part }: OutageCase): readonly NodeName[] {
+export function outageMembers(
+  phases: readonly Phase[],
+  { members, isQuorumLost }: OutageCase,
+): readonly NodeName[] {
   // A quorum that is already lost cannot be lost by the plan.
-  if (part.members.length > 0 && checkEtcdQuorum(part.members).length > 0) return [];
+  if (isQuorumLost) return [];
   const tolerance = members.length - quorumSize(members.length);
   const stopped = phases.flatMap(({ nodes }) =>
     nodes.filter(({ steps }) =>
@@ -351,7 +363,7 @@ export function outageMembers(phases: readonly Phase[], { members, part }: Outag
 
 interface OutageCase {
   readonly members: PlanCluster["members"];
-  readonly part: ClusterPlanInput;
+  readonly isQuorumLost: boolean;
 }
 
 /**

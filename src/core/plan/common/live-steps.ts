@@ -34,7 +34,7 @@ import { findPodLogins } from "./mounted-copies.ts";
 import { decideRestarts, dependsOnLocalEtcd } from "./restarts.ts";
 import {
   findUnusableSlot,
-  isHealthy,
+  mayBeHealthy,
   type PlannedNodeState,
   staysExpired,
   staysUnhealthy,
@@ -50,6 +50,8 @@ export interface LiveNodeInput {
   readonly isGated?: boolean;
   /** The etcd voters on nodes outside the plan. See `ClusterPlanInput`. */
   readonly outsideMembers?: readonly OutsideMember[];
+  /** See `ClusterPlanInput`. */
+  readonly restartsSilent?: boolean;
   /** The operator's custom commands for controlling processes. */
   readonly commands?: CommandsByProcess;
 }
@@ -83,6 +85,7 @@ export interface PlannedSlotChanges {
   readonly renewedUntil?: PlannedNodeState["renewedUntil"];
   readonly forced?: PlannedNodeState["forced"];
   readonly hasStaleIssuer?: boolean;
+  readonly hung?: PlannedNodeState["hung"];
 }
 
 /** The restart timeout in seconds for processes that are not Kubernetes components. */
@@ -94,10 +97,10 @@ const defaultTimeout = 90;
 export function liveSteps(
   facts: Facts,
   part: LiveNodeInput,
-  { changed, installs = [], renewedUntil, forced, hasStaleIssuer }: PlannedSlotChanges,
+  { changed, installs = [], renewedUntil, forced, hasStaleIssuer, hung }: PlannedSlotChanges,
 ): LiveSteps {
   const live = part.facts;
-  const outcome = { facts, live, changed, renewedUntil, forced, hasStaleIssuer };
+  const outcome = { facts, live, changed, renewedUntil, forced, hasStaleIssuer, hung };
   const restarts = decideRestarts(outcome, part.isGated ?? false).map((each) =>
     keepIfUnstartable(outcome, each),
   );
@@ -172,7 +175,7 @@ function inRestartOrder(
 ): readonly ProcessSlot[] {
   const isWorkingKubelet = (component: ProcessSlot): boolean =>
     component.consumer === "kubelet" &&
-    isHealthy(outcome, component) &&
+    mayBeHealthy(outcome, component) &&
     !vitalSlots(component).some((slot) => isSlotRefused(outcome.facts, slot));
   return [...processes.filter((each) => !isWorkingKubelet(each)), ...processes.filter(isWorkingKubelet)];
 }

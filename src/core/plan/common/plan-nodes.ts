@@ -2,7 +2,8 @@
 // refusals.
 import type { Facts } from "../../checks/facts.ts";
 import { controllerManagerConsumer } from "../../checks/nodes/consumers.ts";
-import { checkEtcdQuorum, quorumSize } from "../../checks/nodes/quorum.ts";
+import { assessQuorum } from "../../checks/nodes/failure-evidence.ts";
+import { countVoters, quorumSize } from "../../checks/nodes/quorum.ts";
 import type { NodeName } from "../../model/address.ts";
 import type { CommandsByProcess, LiveFacts, RestartReason } from "../../model/cluster/live.ts";
 import type { SlotId } from "../../model/pki/inventory.ts";
@@ -29,6 +30,12 @@ import { refuseWithoutKubelet, startNotices, startRefusals } from "./not-startab
 import { refuseMissingMembers, refuseUnreachableQuorum } from "./quorum-refusals.ts";
 import { type ReadinessApis, findReadinessApis, defaultMinReady } from "./readiness.ts";
 import { listStaleIssuers } from "./token-keys.ts";
+import {
+  type ObservedCluster,
+  findHungProcesses,
+  refuseUnobserved,
+  withDeclaredOutage,
+} from "./unknown-health.ts";
 
 /** The file changes and node data from which `planNodePhases` builds the ordered phases of a plan. */
 export interface NodesPlanInput {
@@ -66,7 +73,8 @@ export function planNodePhases(facts: Facts, input: NodesPlanInput): NodesPlan {
   const { part, files, installs, isPossible } = input;
   const order = buildPlanCluster(facts, part, installs);
   const changed = new Set([...input.changed, ...findWrittenCopies(facts, part.live, files)]);
-  const live = isPossible ? liveByNode(facts, { ...input, changed }) : new Map<NodeName, LiveSteps>();
+  const observed = { facts, part, isOutage: order.order === "outage" };
+  const live = isPossible ? liveByNode(observed, { ...input, changed }) : new Map<NodeName, LiveSteps>();
   const known = findReadinessApis(facts, part.live, input.changed);
   const arranged = arrange({ facts, files, live, cluster: order, part, apis: known.apis });
   const phases = isPossible ? withPendingKeyRemoval(facts, arranged, { installs, part }) : [];
@@ -82,7 +90,8 @@ export function planNodePhases(facts: Facts, input: NodesPlanInput): NodesPlan {
     ],
     refusals: isPossible
       ? [
-          ...refusalsOf(cluster, part, phases),
+          ...refuseUnobserved({ ...observed, steps: live, forced: input.forced ?? [] }),
+          ...refusalsOf(facts, cluster, part, phases),
           ...nodeRefusals(facts, part, live),
           ...collectFromNodes(part, live, startRefusals),
           ...refuseDamagedRestarts(facts, phases, part.live),
@@ -143,7 +152,7 @@ function readinessNotices(
 }
 
 function liveByNode(
-  facts: Facts,
+  observed: ObservedCluster,
   {
     part: { live, takesSnapshot, isSingleNode: isAlone },
     changed,
@@ -153,9 +162,11 @@ function liveByNode(
     forced,
   }: NodesPlanInput,
 ): ReadonlyMap<NodeName, LiveSteps> {
+  const { facts } = observed;
   const hasStaleIssuer = listStaleIssuers(facts, live).length > 0;
   return new Map(
-    live.map((each) => {
+    live.map((seen) => {
+      const each = withDeclaredOutage(observed, seen);
       const { node } = each.inventory;
       const own = new Set([...changed].filter((slot) => slot.startsWith(`${node}/`)));
       const nodePart = { facts: each, takesSnapshot, isGated: isAlone !== true, commands };
@@ -174,6 +185,7 @@ function liveByNode(
           renewedUntil,
           forced: consumers,
           hasStaleIssuer,
+          hung: findHungProcesses(observed, each),
         }),
       ];
     }),
@@ -230,7 +242,7 @@ function noticesOf(
     .flatMap(({ nodes }) => nodes.flatMap(({ steps }) => steps))
     .filter(({ kind }) => kind === "bounce").length;
   const isInPods = part.live.some(({ inventory }) => inventory.processes.some((one) => one.isInPod));
-  const hasQuorum = part.members.length > 0 && checkEtcdQuorum(part.members).length === 0;
+  const hasQuorum = countVoters(part.members).healthy > 0;
   return [
     ...(isInPods && restarts > 0 ? [{ code: "api-pauses" as const }] : []),
     ...(cluster.order === "outage" && restarts > 0 && !isInPods && part.isSingleNode !== true
@@ -253,14 +265,16 @@ export function refuseUnreachableNode({
 }
 
 function refusalsOf(
+  facts: Facts,
   cluster: PlanCluster,
   part: ClusterPlanInput,
   phases: readonly Phase[],
 ): readonly Refusal[] {
   const { members } = cluster;
-  const stopped = part.acceptOutage ? [] : outageMembers(phases, { members, part });
+  const quorum = assessQuorum(facts, part);
+  const stopped = part.acceptOutage ? [] : outageMembers(phases, { members, isQuorumLost: quorum === "bad" });
   const missing = part.skipsUnreachable ? [] : part.unreachable;
-  const quorumRefusals = refuseUnreachableQuorum(cluster, part);
+  const quorumRefusals = refuseUnreachableQuorum(cluster, part, quorum === "unknown");
   const isNeeded = quorumRefusals.length > 0;
   const outside = phases.length > 0 && !isNeeded ? refuseMissingMembers(part) : [];
   const absentNodeRefusals = [

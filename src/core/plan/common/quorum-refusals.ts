@@ -13,12 +13,18 @@ import type { ClusterPlanInput } from "./arrange.ts";
 export function refuseUnreachableQuorum(
   { order, acceptOutage }: PlanCluster,
   part: ClusterPlanInput,
+  isQuorumUnknown = false,
 ): readonly Refusal[] {
   const hosts = part.live.filter(({ inventory }) => inventory.etcd !== null);
   const unreachableControlPlanes = part.unreachable.filter(
     ({ node }) => part.workers?.includes(node) !== true,
   );
-  if (order !== "outage" || acceptOutage || hosts.length === 0 || unreachableControlPlanes.length === 0)
+  if (
+    (order !== "outage" && !isQuorumUnknown) ||
+    acceptOutage ||
+    hosts.length === 0 ||
+    unreachableControlPlanes.length === 0
+  )
     return [];
   const memberCounts = hosts.map(({ inventory }) => inventory.etcd?.members ?? 0);
   // With stacked etcd, an unreachable control-plane node also has a member.

@@ -72,8 +72,10 @@ function decide(outcome: PlannedNodeState, component: ProcessSlot, isGated: bool
     ...servesOther(outcome, component),
     ...loopbackReasons(outcome, component, running),
   ];
+  // A process with expired certificates is probed with a short timeout, so a timeout is listed only as its sole reason.
+  const isHung = staleReasons.length === 0 && outcome.hung?.has(consumer) === true;
   const mayRecover = staleReasons.length === 0 && mayRecoverByReload(outcome, component, running);
-  const reasons = [...(mayRecover ? [] : healthRestartReasons(running)), ...staleReasons];
+  const reasons = [...(mayRecover ? [] : healthRestartReasons(running, isHung)), ...staleReasons];
   const restart = running.startability?.state === "can" ? running.startability : null;
   const notes = [
     ...(restart?.method === "in-place" ? [{ code: "in-place" } as const] : []),
@@ -133,9 +135,14 @@ function mayRecoverByReload(
   return healthFailure === null || (startedAt !== null && startedAt < Math.min(...expiries));
 }
 
-function healthRestartReasons({ state, healthFailure }: ProcessFacts): readonly RestartReason[] {
+function healthRestartReasons(
+  { state, healthFailure }: ProcessFacts,
+  isHung: boolean,
+): readonly RestartReason[] {
   if (state === "exited" || state === "absent") return [{ code: "dead", state }];
-  return healthFailure?.state === "bad" ? [{ code: "unwell", ailment: healthFailure.reason }] : [];
+  return healthFailure !== null && (healthFailure.state === "bad" || isHung)
+    ? [{ code: "unwell", ailment: healthFailure.reason }]
+    : [];
 }
 
 function changesOf(outcome: PlannedNodeState, component: ProcessSlot): boolean {

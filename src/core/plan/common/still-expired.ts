@@ -28,6 +28,8 @@ export interface PlannedNodeState {
   readonly forced?: ReadonlyMap<string, RestartReason> | undefined;
   /** True if an API server of the plan started before its service account keys were replaced. */
   readonly hasStaleIssuer?: boolean | undefined;
+  /** The processes whose health check has timed out, and that count as unhealthy. */
+  readonly hung?: ReadonlySet<string> | undefined;
 }
 
 /** Checks whether a certificate has expired and the plan does not replace it. */
@@ -59,7 +61,7 @@ export function findUnusableSlot(outcome: PlannedNodeState, component: ProcessSl
     // A kubelet may fall back to another certificate or request a new one, so a restart is worth trying unless it is healthy.
     const isNeeded =
       (slot.management === "renew" && !slot.optional) ||
-      (isKubeletSlot(slot) && isHealthy(outcome, component));
+      (isKubeletSlot(slot) && mayBeHealthy(outcome, component));
     return isNeeded && findLoadFault(found) !== null;
   });
 }
@@ -71,7 +73,7 @@ export function vitalSlots({ reads }: ProcessSlot): readonly SlotId[] {
 
 /** Checks whether a process, or a process that it depends on, will still be unhealthy after the plan is applied. */
 export function staysUnhealthy(outcome: PlannedNodeState, component: ProcessSlot): boolean {
-  if (findUnusableSlot(outcome, component) !== undefined && !isHealthy(outcome, component)) return true;
+  if (findUnusableSlot(outcome, component) !== undefined && !mayBeHealthy(outcome, component)) return true;
   const vital = vitalSlots(component);
   const isUsed = (rotated: SlotId): boolean => !staysExpired(outcome, rotated);
   if (loadedSlots(component.consumer, vital, isUsed).some((slot) => staysExpired(outcome, slot))) return true;
@@ -83,4 +85,12 @@ export function staysUnhealthy(outcome: PlannedNodeState, component: ProcessSlot
 export function isHealthy({ live }: PlannedNodeState, { consumer }: ProcessSlot): boolean {
   const running = live.processes.get(consumer);
   return running?.state === "running" && running.healthFailure === null;
+}
+
+/** Returns true if the process runs and nothing shows that it is unhealthy. */
+export function mayBeHealthy({ live, hung }: PlannedNodeState, { consumer }: ProcessSlot): boolean {
+  const running = live.processes.get(consumer);
+  return (
+    running?.state === "running" && running.healthFailure?.state !== "bad" && hung?.has(consumer) !== true
+  );
 }

@@ -90,6 +90,7 @@ export function toClusterInput({ live, clusterInput: many }: PlanFrame): Cluster
       outsideMembers: live?.outsideMembers ?? [],
       // A local etcd is restarted like any other process.
       acceptOutage: true,
+      restartsSilent: live?.restartsSilent ?? false,
       unreachable: [],
       skipsUnreachable: false,
     }

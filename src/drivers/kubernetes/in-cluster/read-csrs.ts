@@ -1,6 +1,7 @@
 // Reads the pending CertificateSigningRequests of kubelets, and the names and addresses that they are compared with.
 import type { CsrFacts, NodeAddresses, PendingCsr } from "../../../core/checks/in-cluster/facts.ts";
 import { readControlPlaneEndpoint } from "../../../core/formats/kubeadm-config.ts";
+import { AppError } from "../../../core/model/errors.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 import { parseCertificate } from "../../../core/pki/certificate.ts";
 import { subjectAltNames } from "../../../core/pki/extensions.ts";
@@ -59,9 +60,21 @@ async function addAddresses(reader: ApiReader, pending: readonly PendingCsr[]): 
   return pending.length === 0 ? noCsrs : readAddresses(reader, pending);
 }
 
-/** Reads the names and addresses that future CSRs will be compared with. */
+/** Reads the names and addresses that future CSRs will be compared with. @throws AppError `refused` if they cannot be read */
 export function readClusterNames(client: KubeClient): Promise<CsrFacts> {
-  return withApiReader(client, undefined, (reader) => readAddresses(reader, []));
+  return withApiReader(client, undefined, async (reader) => {
+    const names = await readAddresses(reader, []);
+    const unread = names.nodes === null || names.services === null ? reader.unchecked() : [];
+    if (unread.length === 0) return names;
+    throw new AppError("refused", {
+      refusals: unread.map(({ what, reason }) => ({
+        code: "not-observed",
+        slots: [what],
+        reason,
+        mayBeHung: false,
+      })),
+    });
+  });
 }
 
 async function readAddresses(reader: ApiReader, pending: readonly PendingCsr[]): Promise<CsrFacts> {

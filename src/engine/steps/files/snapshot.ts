@@ -3,6 +3,7 @@ import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import { isEtcdDenial } from "../../../core/model/etcd-denial.ts";
+import { type Failure, hasReached } from "../../../core/model/observation.ts";
 import { isExpired, isNotYetValid } from "../../../core/model/pki/validity.ts";
 import type { RenewReason } from "../../../core/model/plan/decision.ts";
 import type { SnapshotStep } from "../../../core/model/plan/live-step.ts";
@@ -73,13 +74,22 @@ async function sourceOf(context: RunContext, step: SnapshotStep): Promise<Source
     return {
       live: livePortsForStep(context, step),
       step,
-      isSilent: own !== undefined && "unreachable" in own,
+      isSilent:
+        own !== undefined && "unreachable" in own && (await isOwnFailure(context, step, own.unreachable)),
     };
   return {
     live: livePortsForNode(context, other.node),
     step: { ...step, access: other.access, dataDirectory: null },
     isSilent: false,
   };
+}
+
+/** Checks whether a query has reached the member. If only the connection to it failed, it may still be writing to its files. */
+async function isOwnFailure(context: RunContext, step: SnapshotStep, failure: Failure): Promise<boolean> {
+  if (hasReached(failure)) return true;
+  const { probes } = livePortsForStep(context, step);
+  const served = await Promise.all(step.access.endpoints.map((one) => probes.served(one, context.signal)));
+  return served.some(hasReached);
 }
 
 /** Takes a snapshot of a responding member, or copies the files of a stopped one. Fails if a member is silent for no known reason. */

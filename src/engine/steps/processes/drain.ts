@@ -72,7 +72,7 @@ async function untilDrained(
 ): Promise<void> {
   const endpoint = step.demands[0]?.endpoint;
   const isClosed = async (): Promise<boolean> =>
-    stopped.aborted || endpoint === undefined || (await probes.served(endpoint)).state !== "served";
+    stopped.aborted || endpoint === undefined || (await probes.served(endpoint)).state === "bad";
   await poll(isClosed, { timer, timeoutMs: graceSeconds * 1000, intervalMs: pollMs, until: Boolean });
   if (!stopped.aborted) await timer.sleep(inFlightMs, stopped);
 }

@@ -175,12 +175,17 @@ export async function gracePeriod(
     const { shortTimeoutProbes: probes = live.probes } = live;
     const served = await Promise.all(demands.map(({ endpoint }) => probes.served(endpoint, context.signal)));
     const isOut = (one: ServedFacts): boolean =>
-      one.state === "bad" ||
-      (one.state === "unknown" && one.isSilent === true && context.plan.nodes?.order !== "rolling");
+      one.state === "bad" || (one.state === "unknown" && one.isSilent === true && isRecovery(context.plan));
     if (!served.every(isOut)) return graceSeconds;
   }
   // For an operator's custom stop command, the grace period is its timeout.
   return commands?.stop === undefined ? 0 : Math.min(graceSeconds, 1);
+}
+
+/** Checks whether the plan has evidence of an outage. Otherwise, a listener that misses a short timeout may only be busy. */
+function isRecovery({ nodes, decisions }: RunContext["plan"]): boolean {
+  if (nodes !== undefined) return nodes.order === "outage";
+  return decisions.some(({ reasons }) => reasons.some(({ code }) => code === "expired"));
 }
 
 /** Stops a process, and ignores the error if the process does not exist. */

@@ -83,6 +83,10 @@ export const preconditionsAdvice = {
         canBeSkipped ? note("skip-unreachable", { option: flags.skipUnreachable }) : note("reach-node-first"),
       ),
     ],
+    "not-observed": ({ mayBeHung }) => [
+      ...when(mayBeHung, note("accept-hung", { option: flags.acceptOutage })),
+      note("repeat-check"),
+    ],
     "quorum-out-of-reach": ({ nodes }) => [
       note("reach-enough-members", { nodes: nodes.join(", ") }),
       note("accept-outage-if-valid", { option: flags.acceptOutage }),

@@ -109,6 +109,17 @@ export const preconditionsWords = {
         "reach-node-first": "first restore the connection to the unreachable node",
       },
     },
+    "not-observed": {
+      meaning:
+        "The plan depends on a process, an endpoint, a file or an API resource that could not be checked.",
+      message: (r) => `failed to check ${names(r)}, so no safe plan can be made: ${r.reason}`,
+      actions: {
+        "accept-hung": (p: Texts<"option">) =>
+          `only if these processes really hang, add ${p.option} to treat them as down; the API may then be unavailable during the run`,
+        "repeat-check":
+          "fix the cause, or wait if the node or the network is overloaded, then repeat the same command",
+      },
+    },
     "quorum-out-of-reach": {
       meaning: "Too few etcd nodes are reachable to restore the quorum.",
       message: (r) =>

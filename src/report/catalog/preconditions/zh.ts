@@ -98,6 +98,15 @@ export const preconditionsWords: Translation<typeof englishWords> = {
         "reach-node-first": "请先恢复与不可达节点的连接",
       },
     },
+    "not-observed": {
+      meaning: "无法检查计划所依赖的进程、端点、文件或 API 资源。",
+      message: (r) => `无法检查 ${names(r)}，因此无法生成安全的计划：${r.reason}`,
+      actions: {
+        "accept-hung": (p) =>
+          `仅当这些进程确实已挂起时，才加上 ${p.option} 将其视为已停止；运行期间 API 可能不可用`,
+        "repeat-check": "请排除上述原因（节点或网络过载时请稍候），然后重新执行同一命令",
+      },
+    },
     "quorum-out-of-reach": {
       meaning: "可连接的 etcd 节点太少，无法恢复法定人数。",
       message: (r) =>

@@ -1,0 +1,124 @@
+// A read that is denied, slow or cut off leads to the same plan, a more careful one, or a refusal that names the cause (ADR 0041).
+import { afterAll, beforeEach, describe, expect, it } from "vitest";
+import { distinct } from "../../src/core/model/distinct.ts";
+import { isAppError, orError } from "../../src/core/model/errors.ts";
+import { renderPlanFailure } from "../../src/report/text/error-text.ts";
+import { combinations, hasAllCases } from "../support/cases.ts";
+import { setDeadlines } from "../support/deadlines.ts";
+import { isExhaustive } from "../support/release-tier.ts";
+import { closeServers } from "../support/tls-server.ts";
+import { changeToClosedEndpoint, openNodes, operations, reads, renew } from "./operations.ts";
+import { cause, type Fault, faults, formatRead, type Read } from "./reads.ts";
+
+const namesCause = new RegExp(`${cause}|EACCES|ECONNRESET|timed out|in time|closed|socket|is unreachable`);
+
+type Selection = readonly [name: string, includes: (read: Read) => boolean];
+
+function selectBy(all: readonly Read[], toKey: (read: Read) => string): readonly Selection[] {
+  return distinct(all.map(toKey)).map((key) => [key, (read) => toKey(read) === key]);
+}
+
+/**
+ * Returns the cases of the operation at `position`. The nodes are alike, so single reads fail on m1, which a plan prefers, and in
+ * the API. Each case reads the whole cluster again, so only the release tier tries every single read in every operation.
+ */
+function listCases(all: readonly Read[], position: number): readonly (readonly [Selection, Fault])[] {
+  const sorted = all.toSorted((a, b) => formatRead(a).localeCompare(formatRead(b)));
+  const kinds = selectBy(sorted, ({ kind }) => kind);
+  const groups: readonly Selection[] = [
+    ...kinds,
+    ["m1", ({ node }) => node === "m1"],
+    ["probes of m2 and m3", ({ node, kind }) => /m[23]/.test(node) && !["file", "network"].includes(kind)],
+  ];
+  const single = selectBy(
+    sorted.filter(({ node }) => !/m[23]/.test(node)),
+    formatRead,
+  );
+  if (isExhaustive) return combinations([...groups, ...single], faults);
+  const count = Object.keys(operations).length;
+  const selected = hasAllCases
+    ? [...groups, ...single.filter((_, index) => index % count === position)]
+    : [kinds[position % kinds.length]!];
+  return selected.map((one, index) => [one, faults[(position + index) % faults.length]!]);
+}
+
+beforeEach(() => {
+  reads.select = () => null;
+  reads.seen.clear();
+});
+afterAll(closeServers);
+
+it.each(Object.keys(operations))("%s is never made more disruptive by a failed read", async (operation) => {
+  // Only the requests that are meant to fail reach the etcd driver.
+  setDeadlines({ etcdRequest: 20 });
+  const plan = await operations[operation]!();
+  const usual = await plan();
+  expect(usual).not.toEqual([]);
+  expect(usual).not.toContain("outage order");
+  const cases = listCases([...reads.seen.values()], Object.keys(operations).indexOf(operation));
+  const violations: string[] = [];
+  for (const [[name, includes], fault] of cases) {
+    reads.select = (read) => (includes(read) ? fault : null);
+    const result = await orError(plan());
+    const problems = isAppError(result)
+      ? [renderPlanFailure(result, "en")].filter((text) => !namesCause.test(text))
+      : result.filter((risk) => !usual.includes(risk));
+    if (problems.length > 0) violations.push(`${name} ${fault}: ${problems.join(", ")}`);
+  }
+  expect(violations).toEqual([]);
+});
+
+describe("a cluster whose listeners all hang", () => {
+  function failListeners(fault: Fault): void {
+    setDeadlines({ etcdRequest: 20 });
+    reads.select = ({ kind }) => (["served", "health", "member"].includes(kind) ? fault : null);
+  }
+
+  it.each([
+    ["expired certificates", { ageDays: 400 }],
+    ["missing keys", { without: ["etcd/peer.key"] }],
+    ["stopped members", { stopped: ["m2", "m3"] }],
+  ])("is recovered without a flag if it has %s", async (_, state) => {
+    const target = await openNodes(state);
+    failListeners("slow");
+    expect(await renew()(target)).toEqual(
+      expect.arrayContaining(["outage order", "m1/bounce/kube-apiserver always"]),
+    );
+  });
+
+  it("is otherwise refused, and restarted with the advised --accept-outage", async () => {
+    const target = await openNodes({});
+    failListeners("slow");
+    await expect(renew()(target)).rejects.toMatchObject({
+      params: {
+        refusals: ["m1", "m2", "m3"].map((node) => ({
+          code: "not-observed",
+          slots: [`${node}/etcd`],
+          mayBeHung: true,
+        })),
+      },
+    });
+    expect(await renew({}, true)(target)).toEqual(
+      expect.arrayContaining(["outage order", "m1/bounce/etcd always", "m1/bounce/kube-apiserver always"]),
+    );
+  });
+
+  it("is not mistaken for one that cannot be probed, even with --accept-outage", async () => {
+    const target = await openNodes({});
+    failListeners("denied");
+    await expect(renew({ all: true }, true)(target)).rejects.toMatchObject({
+      params: { refusals: { 0: { code: "not-observed", mayBeHung: false } } },
+    });
+  });
+});
+
+it.each(["api", "health"])(
+  "refuses an endpoint that does not work, although each %s request is denied",
+  async (denied) => {
+    const target = await openNodes({});
+    reads.select = ({ kind }) => (kind === denied ? "denied" : null);
+    await expect(changeToClosedEndpoint(target)).rejects.toMatchObject({
+      code: denied === "api" ? "api-refused" : "reconfiguration-refused",
+    });
+  },
+);
