@@ -143,7 +143,7 @@ describe("a cluster file", () => {
   it("reports errors under the name that the file uses, and suggests only standard names", () => {
     const lines = [...head, "nodes: [{name: m1}]", "upkeep: {renew: always}", "constructor: 1", "other: 2"];
     const expected =
-      "apiVersion kind name profile set labels requiredApprovals validity renewalPolicy ssh nodes copies globalCluster".split(
+      "apiVersion kind name profile set labels requiredApprovals acceptUncheckedBackends validity renewalPolicy ssh nodes copies globalCluster".split(
         " ",
       );
     expect(faultsOf(lines.join("\n"))).toMatchObject([

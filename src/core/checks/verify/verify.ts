@@ -84,8 +84,8 @@ export function verify(facts: Facts, running: RunningState): readonly AnyFinding
   const { node, processes } = running.live.inventory;
   const report = reporter(facts, node);
   return [
-    ...listUnknownHealth(running).map(({ state: _, ...params }) =>
-      report(params.consumer, "")("health-unknown", "warning", params),
+    ...listUnknownHealth(running).map(({ consumer, reason, isSilent }) =>
+      report(consumer, "")("health-unknown", "warning", { consumer, reason, ...(isSilent && { isSilent }) }),
     ),
     ...processes.flatMap((component) => [
       ...processFindings(facts, running, component),
