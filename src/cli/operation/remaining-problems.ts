@@ -26,7 +26,10 @@ export async function reportRemainingProblems(
   // That advice is more specific than the one for the findings.
   if (advisesApproval(plan, exitCode, options)) return false;
   const result = await checkAfterRun(target, plan, io.now());
-  const lines = result === null ? [] : remainingProblemLines(result, nodeArguments(options), io.lang);
+  const lines =
+    result === null
+      ? []
+      : remainingProblemLines(result, nodeArguments(options), io.lang, io.width ?? undefined);
   if (lines.length > 0) io.out(`\n${lines.join("\n")}\n`);
   return lines.length > 0;
 }

@@ -228,8 +228,10 @@ function printWorkerNextStep(
   { options, io }: CommandCall<NodeOptions>,
 ): void {
   if (result?.next?.code !== "use-control-plane") return;
-  for (const line of nextStepLines(result.next, { ...result, targetArgs: nodeArguments(options) }, io.lang))
-    io.err(`hint: ${line}\n`);
+  const prefix = "hint: ";
+  const context = { ...result, targetArgs: nodeArguments(options) };
+  const width = io.width === null ? undefined : io.width - prefix.length;
+  for (const line of nextStepLines(result.next, context, io.lang, width)) io.err(`${prefix}${line}\n`);
 }
 
 /** Returns exit code 3 if signed certificates are missing, unreadable or match no CSR. The plan has already listed them. */

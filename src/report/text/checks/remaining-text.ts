@@ -12,10 +12,11 @@ export function remainingProblemLines(
   result: CheckResult,
   targetArgs: readonly string[],
   lang: Language,
+  width?: number,
 ): readonly string[] {
   const context = { ...result, targetArgs };
   const urgent = result.findings.filter(({ severity }) => severity !== "info");
-  const next = result.next === undefined ? [] : nextStepLines(result.next, context, lang);
+  const next = result.next === undefined ? [] : nextStepLines(result.next, context, lang, width);
   if (urgent.length === 0 || next.length === 0) return [];
   const lines = renderFindingGroups(urgent, context, lang).map(({ sentence }) => `  ${sentence}`);
   const more = lines.length > maxLines ? [`  ... +${lines.length - maxLines}`] : [];

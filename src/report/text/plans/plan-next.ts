@@ -22,9 +22,13 @@ interface Options {
   /** The command that runs this plan. */
   readonly next?: string;
   readonly step?: NextStep;
+  readonly width?: number;
 }
 
-export function planNextLines(plan: Plan, { lang, targetArgs, next, step }: Options): readonly string[] {
+export function planNextLines(
+  plan: Plan,
+  { lang, targetArgs, next, step, width }: Options,
+): readonly string[] {
   if (next === undefined) return [];
   const { plan: words, nextStep } = messagesFor(lang);
   if (step === undefined || isRunByPlan(step, plan)) {
@@ -47,7 +51,7 @@ export function planNextLines(plan: Plan, { lang, targetArgs, next, step }: Opti
   const isPlain = isPlainSequence(actions) && actions.every(({ runOn }) => runOn.place === "here");
   return isPlain
     ? [words.head.next(actionLines(actions, lang).join(nextStep.joiner))]
-    : nextStepLines(step, context, lang);
+    : nextStepLines(step, context, lang, width);
 }
 
 /**
