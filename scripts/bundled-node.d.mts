@@ -5,6 +5,7 @@ export interface NodeRelease {
 }
 
 export const bundledNode: NodeRelease;
+export const nodeChecksums: Readonly<Record<string, string>>;
 export function checkNodeSupport(
   times: { readonly sourceTime: number; readonly now: number },
   release?: NodeRelease,

@@ -20,7 +20,7 @@ import { librariesOf, readSystemFile } from "./shared-libraries.mjs";
 
 ensureDependencies();
 const { imageArchive } = await import("./image-archive.mjs");
-const { commonFiles, entriesOf, licences, nodeFiles, nodeVersion, sourceDate, version } =
+const { commonFiles, entriesOf, licences, nodeFiles, nodeNotice, nodeVersion, sourceDate, version } =
   await import("./package-files.mjs");
 const { tar } = await import("./tar.mjs");
 
@@ -104,7 +104,7 @@ try {
     ...libraries.flatMap(({ file, licence }) => (licence === null ? [file] : [file, licence])),
     ...node.map((file) => ({ ...file, path: `${home}${file.path}` })),
   ];
-  const tool = [...files, licences(folder, true), text("perennial.cdx.json", bill)];
+  const tool = [...files, licences(folder, [nodeNotice]), text("perennial.cdx.json", bill)];
   const { bytes, digest } = imageArchive({
     name: "perennial",
     version,

@@ -1,8 +1,9 @@
 // The contents shared by the packages and the image: the shipped files, Node.js, the licenses and the build timestamp.
+import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { bundle } from "./bundle.mjs";
-import { bundledNode, checkNodeSupport } from "./bundled-node.mjs";
+import { bundledNode, checkNodeSupport, nodeChecksums } from "./bundled-node.mjs";
 import { generate } from "./generate.mjs";
 import { licenceSection } from "./licences.mjs";
 import { run } from "./run.mjs";
@@ -90,7 +91,13 @@ export function nodeFiles(platform, folder, given) {
   const words = ["install", "--no-save", "--no-package-lock", "--ignore-scripts", "--force", "--no-audit"];
   run("npm", [...words, "--no-fund", "--loglevel=error", "--prefix", home, `${name}@${nodeVersion}`]);
   const found = join(home, "node_modules", name);
-  return nodeWith(join(found, "bin/node"), join(found, "LICENSE"));
+  const files = nodeWith(join(found, "bin/node"), join(found, "LICENSE"));
+  const checksum = createHash("sha256").update(files[0].bytes).digest("hex");
+  if (checksum !== nodeChecksums[platform])
+    throw new Error(
+      `the binary of ${name}@${nodeVersion} has the SHA-256 ${checksum}, not the one in scripts/bundled-node.mjs`,
+    );
+  return files;
 }
 
 function nodeWith(program, licence) {
@@ -100,16 +107,18 @@ function nodeWith(program, licence) {
   ];
 }
 
-/** Returns the THIRD-PARTY-LICENSES file. It covers the bundled packages, and Node.js in a self-contained package. */
-export function licences(folder, isSelfContained) {
+/** The section of THIRD-PARTY-LICENSES for `nodeFiles`. */
+export const nodeNotice = {
+  title: `Node.js ${nodeVersion}`,
+  text: "Its licence, with those of the parts that it brings, is in node/LICENSE.",
+};
+
+/** Returns the THIRD-PARTY-LICENSES file. It covers the bundled packages, followed by the `notices` of the runtime. */
+export function licences(folder, notices) {
   const own = readFileSync(join(folder, "dist/THIRD-PARTY-LICENSES"), "utf8");
-  const node = licenceSection({
-    title: `Node.js ${nodeVersion}`,
-    text: "Its licence, with those of the parts that it brings, is in node/LICENSE.",
-  });
   return {
     path: "THIRD-PARTY-LICENSES",
     mode: 0o644,
-    bytes: Buffer.from(isSelfContained ? own + node : own),
+    bytes: Buffer.from(own + notices.map(licenceSection).join("")),
   };
 }

@@ -68,6 +68,7 @@ export const programs = {
   kubectl: { conda: kubernetesClient, isPinned: true },
   kubernetes: { conda: kubernetesServer, locate: findKubernetes },
   mariadbd: { debian: "mariadb-server" },
+  micromamba: {},
   // Debian has only MariaDB, whose package also provides a `mysqld`.
   mysqld: { conda: mysqlServer, locate: () => existing(join(condaBinDirectory(mysqlServer), "mysqld")) },
   openssl: { debian: "openssl" },

@@ -126,6 +126,7 @@ function listMissing(notRun) {
 /** @param {string} name */
 function describeRemedy(name) {
   if (name === "root") return "run as root";
+  if (name === "micromamba") return "install micromamba";
   const { debian, conda, unpacked } = table[name] ?? {};
   const sources = [
     ...(debian === undefined ? [] : [`apt-get install ${debian}`]),

@@ -7,8 +7,8 @@ if (major < 20 || (major === 20 && minor < 19)) {
   const locale = process.env.LC_ALL || process.env.LC_MESSAGES || process.env.LANG || "";
   console.error(
     locale.startsWith("zh")
-      ? `error: Node.js ${process.versions.node} 版本过低\nhint: Perennial 需要 Node.js 20.19 或更高版本；也可以使用自带 Node.js 的安装包（需要 glibc 2.28）`
-      : `error: Node.js ${process.versions.node} is too old\nhint: Perennial needs Node.js 20.19 or newer; the self-contained package includes it (glibc 2.28)`,
+      ? `error: Node.js ${process.versions.node} 版本过低\nhint: Perennial 需要 Node.js 20.19 或更高版本；也可以使用自带 Node.js 的安装包（CentOS 7 请用 linux-x64-glibc217）`
+      : `error: Node.js ${process.versions.node} is too old\nhint: Perennial needs Node.js 20.19 or newer; the self-contained package includes it (for CentOS 7: linux-x64-glibc217)`,
   );
   process.exit(1);
 }

@@ -12,6 +12,7 @@ import { fixture, freshFolder } from "../support/fixtures.ts";
 import { buildPackages, createFakeNode, unpack } from "../support/packages.ts";
 import { needs } from "../support/prerequisites.ts";
 import { describeBundles } from "./bundles-suite.ts";
+import { describeUnsuitableHosts } from "./unsuitable-hosts-suite.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
@@ -136,7 +137,7 @@ describe("the packages", () => {
     });
     expect(result.status).toBe(1);
     expect(result.stderr).toBe(
-      "error: Node.js 18.20.0 is too old\nhint: Perennial needs Node.js 20.19 or newer; the self-contained package includes it (glibc 2.28)\n",
+      "error: Node.js 18.20.0 is too old\nhint: Perennial needs Node.js 20.19 or newer; the self-contained package includes it (for CentOS 7: linux-x64-glibc217)\n",
     );
   });
 
@@ -181,16 +182,5 @@ describe("the packages", () => {
     expect(built).toContain("writeFileSync(cacheOf(");
   });
 
-  it("report the glibc requirement and alternatives if the bundled Node.js does not start", () => {
-    const home = unpack(join(out, `perennial-${version}-linux-x64.tar.gz`));
-    writeFileSync(join(home, "node/node"), "#!/bin/sh\necho 'version `GLIBC_2.28 not found' >&2\nexit 1\n");
-    const environment = { PATH: pathWith("sh", "readlink", "uname", "getconf") };
-    const { code, err } = run(join(home, "bin/perennial"), ["version"], environment);
-    expect(code).toBe(1);
-    expect(err).toMatch(/^error: .*requires glibc 2\.28 or newer.*\(this host: glibc \d+\.\d+, \S+\)\n/);
-    expect(err).toContain("bin/perennial-collect");
-    expect(err).toContain("plan --script");
-    const chinese = run(join(home, "bin/perennial"), ["version"], { ...environment, LANG: "zh_CN.UTF-8" });
-    expect(chinese.err).toContain("需要 glibc 2.28 或更高版本");
-  });
+  describeUnsuitableHosts(version, (suffix) => unpack(join(out, `perennial-${version}${suffix}.tar.gz`)));
 });
