@@ -28,6 +28,8 @@ export function createShellPool({ size, open, isFull, terminate }: PoolOptions):
   const waiting: (() => void)[] = [];
   let free = size;
   let opening: Promise<unknown> = Promise.resolve();
+  /** The latest failure to open a shell while the pool had none. */
+  let failure: { readonly error: unknown } | null = null;
 
   async function permit(): Promise<void> {
     if (free > 0) {
@@ -56,8 +58,18 @@ export function createShellPool({ size, open, isFull, terminate }: PoolOptions):
     return null;
   }
 
-  async function openOne(): Promise<FrameShell> {
-    const opened = opening.then(() => findIdle() ?? open());
+  /** Scripts that waited for a failed attempt share its error. Otherwise each would wait for a whole login in turn. */
+  async function openOne(failureAtArrival: typeof failure): Promise<FrameShell> {
+    const attempt = async (): Promise<FrameShell> => {
+      if (failure !== failureAtArrival) throw failure?.error;
+      try {
+        return await open();
+      } catch (error) {
+        if (all.size === 0) failure = { error };
+        throw error;
+      }
+    };
+    const opened = opening.then(() => findIdle() ?? attempt());
     opening = opened.catch(() => undefined);
     const shell = await opened;
     all.add(shell);
@@ -66,9 +78,10 @@ export function createShellPool({ size, open, isFull, terminate }: PoolOptions):
 
   /** Waits for a permit, then returns an idle or new shell. */
   async function take(): Promise<FrameShell> {
+    const failureAtArrival = failure;
     await permit();
     try {
-      return findIdle() ?? (await openOne());
+      return findIdle() ?? (await openOne(failureAtArrival));
     } catch (error) {
       // Keep the permit, which shrinks the pool to the host's limit.
       if (all.size > 0 && isFull(error)) return take();
