@@ -113,8 +113,9 @@ function decide(record: ClusterRecord, scan: ScanResult | null, context: Transit
     describeProblem(record, scan, context.now) ??
     describeIncompleteScan(record, scan, context) ??
     describeRequiredGap(scan, "nodes") ??
+    // A failing webhook can be the cause of a failed API request.
+    (countInClusterProblems(scan, ["critical"]) > 0 ? null : describeRequiredGap(scan, "api")) ??
     describeInCluster(record, scan) ??
-    describeRequiredGap(scan, "api") ??
     describeHealthy(record, scan, context.now)
   );
 }

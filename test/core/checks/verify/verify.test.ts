@@ -320,13 +320,13 @@ describe("verify", () => {
   });
 
   it("never reports a process with unknown state as down", () => {
-    const unknown = { state: "unknown", through: "process-unknowable", startedAt: null } as const;
+    const unseen = { state: "unknown", through: "process-unknowable", startedAt: null } as const;
     expect(
-      reported({ processes: { "kube-scheduler": unknown } }).map(([code, severity]) => [code, severity]),
+      reported({ processes: { "kube-scheduler": unseen } }).map(([code, severity]) => [code, severity]),
     ).toEqual([["process-unseen", "info"]]);
     expect(
       reported({
-        processes: { "kube-scheduler": unknown },
+        processes: { "kube-scheduler": unseen },
         served: { "m1/kube-scheduler/10259": { state: "bad", reason: foreignText("ECONNREFUSED") } },
       }).map(([code, severity]) => [code, severity]),
     ).toEqual([
