@@ -145,8 +145,8 @@ describe("restarts", () => {
     expect(of("etcd", decide(rewritten(base.healthy, "m1/etcd-server", startedAt + 1)))).toBe(
       "keep nothing-changes",
     );
-    const unknown = withProcess(base.healthy, { consumer: "kube-scheduler", startedAt: null });
-    expect(of("kube-scheduler", decide(rewritten(unknown, "m1/scheduler.conf", today)))).toBe(
+    const undated = withProcess(base.healthy, { consumer: "kube-scheduler", startedAt: null });
+    expect(of("kube-scheduler", decide(rewritten(undated, "m1/scheduler.conf", today)))).toBe(
       "keep nothing-changes",
     );
   });

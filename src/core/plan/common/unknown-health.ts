@@ -43,13 +43,13 @@ export function findHungProcesses(
   { facts, part, isOutage }: ObservedCluster,
   live: LiveFacts,
 ): ReadonlySet<string> {
-  const hung = live.inventory.processes.filter((process) => {
-    const failure = live.processes.get(process.consumer)?.healthFailure;
+  const hung = live.inventory.processes.filter((component) => {
+    const failure = live.processes.get(component.consumer)?.healthFailure;
     if (failure?.state !== "unknown" || failure.isSilent !== true) return false;
     return (
       part.restartsSilent === true ||
-      hasFailureEvidence(facts, live, process.consumer) ||
-      (neededBy(process) === "etcd" && (isOutage || hasFailureEvidence(facts, live, "etcd")))
+      hasFailureEvidence(facts, live, component.consumer) ||
+      (neededBy(component) === "etcd" && (isOutage || hasFailureEvidence(facts, live, "etcd")))
     );
   });
   return new Set(hung.map(({ consumer }) => consumer));
@@ -60,12 +60,12 @@ export function refuseUnobserved(cluster: PlannedCluster): readonly Refusal[] {
   const members = refuseUnknownQuorum(cluster);
   if (members.length > 0) return members;
   return cluster.part.live.flatMap((live) =>
-    live.inventory.processes.flatMap((process): readonly Refusal[] => {
-      const { node, consumer, isOther } = process;
+    live.inventory.processes.flatMap((component): readonly Refusal[] => {
+      const { node, consumer, isOther } = component;
       const { state, healthFailure: failure } = live.processes.get(consumer) ?? {};
       if (failure?.state !== "unknown" || isOther === true) return [];
       const isNeeded =
-        state === "unknown" ? needsState(cluster, process) : needsHealth(cluster, live, process);
+        state === "unknown" ? needsState(cluster, component) : needsHealth(cluster, live, component);
       const { reason, isSilent = false } = failure;
       return isNeeded
         ? [{ code: "not-observed", slots: [`${node}/${consumer}`], reason, mayBeHung: isSilent }]
@@ -103,12 +103,12 @@ function needsState(
 function needsHealth(
   { facts, steps, isOutage }: PlannedCluster,
   live: LiveFacts,
-  process: ProcessSlot,
+  component: ProcessSlot,
 ): boolean {
-  if (isOutage || hasRestartStep(steps, process) || hasFailedServer(facts, live)) return false;
+  if (isOutage || hasRestartStep(steps, component) || hasFailedServer(facts, live)) return false;
   const busy = [...steps].flatMap(([node, { proof }]) => (proof.length > 0 ? node : []));
   // A node without work does not hold up the others. An empty plan would claim that all is well.
-  return busy.length === 0 || busy.includes(process.node);
+  return busy.length === 0 || busy.includes(component.node);
 }
 
 function hasRestartStep(steps: PlannedCluster["steps"], { node, consumer }: ProcessSlot): boolean {
