@@ -6,6 +6,7 @@ import {
   type Facts,
   type SlotFacts,
   findSigningAuthority,
+  isExpectedOrPresent,
   isExternallyManaged,
 } from "../../checks/facts.ts";
 import { formatOwnerProcedure } from "../../checks/format-owner-procedure.ts";
@@ -94,9 +95,21 @@ function refuseUnrenewableNames(facts: Facts, request: RenewRequest): readonly R
       isServiceAccountKey: true,
     }));
   const slots = [...facts.slots.values()]
-    .filter(({ slot }) => isNamed(slot, request))
+    .filter((one) => isNamed(one.slot, request) && !belongsToOtherNodes(facts, one, request))
     .flatMap((slot) => impossible(facts, slot, request));
   return [...authorities, ...pairs, ...slots];
+}
+
+/** A name without a node selects a certificate where it exists. kubeadm writes super-admin.conf on one node only. */
+function belongsToOtherNodes(facts: Facts, named: SlotFacts, { names }: RenewRequest): boolean {
+  if (names.includes(named.slot.id) || isUsedOnNode(facts, named)) return false;
+  return [...facts.slots.values()].some((one) => one.slot.name === named.slot.name && isUsedOnNode(facts, one));
+}
+
+/** Returns false for a missing certificate that its node does not need. */
+function isUsedOnNode(facts: Facts, one: SlotFacts): boolean {
+  if (one.slot.optional || one.certificate.state !== "missing") return isExpectedOrPresent(one);
+  return facts.recreationSources?.roles.get(one.slot.id)?.isUsedHere !== false;
 }
 
 function impossible(facts: Facts, slot: SlotFacts, request: RenewRequest): readonly Refusal[] {
