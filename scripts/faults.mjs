@@ -76,6 +76,20 @@ export const faults = {
     faulty: 'state === "running") ? [] : [];',
     test: "test/engine/cluster-rolling-renewal.test.ts",
   },
+  "resume-keeps-outage-order": {
+    harm: "A resumed recovery restarts all members of a healthy etcd together",
+    file: "src/engine/steps/processes/restart.ts",
+    correct: "  setUp: observeOutage,\n",
+    faulty: "",
+    test: "test/engine/ended-outage.test.ts",
+  },
+  "unknown-counts-as-verified": {
+    harm: "A run reports a listener as verified although it could not probe it",
+    file: "src/engine/steps/processes/live-checks.ts",
+    correct: 'if (served.state !== "served") return',
+    faulty: 'if (served.state === "unknown") return null;\n  if (served.state === "bad") return',
+    test: "test/crash/unknown-reads.test.ts",
+  },
   "rollback-overwrites-change": {
     harm: "A rollback overwrites a file that a colleague has changed since the run",
     file: "src/engine/rollback/undo-swaps.ts",

@@ -66,6 +66,7 @@ const special: Partial<Record<ErrorCode, number>> = {
   "host-key-unknown": exitCodes.refused,
   "host-key-changed": exitCodes.refused,
   "host-unfit": exitCodes.refused,
+  "preflight-failed": exitCodes.refused,
   "tunnel-refused": exitCodes.refused,
   "sudo-refused": exitCodes.refused,
   "secret-open": exitCodes.refused,

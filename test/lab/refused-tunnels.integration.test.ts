@@ -71,7 +71,7 @@ describe.sequential("a healthy cluster whose SSH servers refuse forwarding", nee
     await configure("", "AllowStreamLocalForwarding no");
     const before = readFiles();
     const { out, err } = await lab.perennial("apply", plan, "--yes", "-o", "json");
-    expect(out + err).toContain("process-unknowable");
+    expect(out + err).toContain("preflight-failed");
     expect(readFiles()).toEqual(before);
   });
 

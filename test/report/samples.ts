@@ -432,6 +432,12 @@ export function errorSamples(text: string) {
     "bounce-failed": { consumer: text, stage: "served", where: text, reason: foreignText(text) },
     "gate-refused": { step: text, node: text, objections: [{ code: "no-leader", node: text }] },
     "node-failed": { step: text, node: text, outcome: "rolled-back", done: [text] },
+    "preflight-failed": {
+      nodes: ["m2", "m3"],
+      means: "supervisor",
+      subject: text,
+      reason: foreignText(text),
+    },
     "tunnel-refused": { nodes: ["m2", "m3"] },
     "run-lacks-quorum": { run: "20261122T160000Z-0a1b2c", members: "m2 (192.0.2.12), 192.0.2.13" },
     "nodes-not-ready": {

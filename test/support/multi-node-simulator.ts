@@ -48,6 +48,8 @@ export class ManyWorld {
   });
   /** Called whenever time has advanced. */
   onAdvance: () => void = () => {};
+  /** The healthy processes that were stopped without a grace period. */
+  private readonly kills: string[] = [];
   private readonly alive = new Set<number>();
   private readonly beats = new Map<string, string>();
   /** The age that the API server reports for every heartbeat. */
@@ -104,6 +106,11 @@ export class ManyWorld {
 
   hasQuorum(): boolean {
     return this.healthyMembers().length >= Math.floor(this.masters.length / 2) + 1;
+  }
+
+  listDisruptions(): readonly string[] {
+    const copies = this.log.filter((line) => line.endsWith("cold-copy"));
+    return [...(this.quorumLosses > 0 ? ["quorum lost"] : []), ...copies, ...this.kills];
   }
 
   /** Returns the trees of all nodes, as text. */
@@ -234,6 +241,8 @@ export class ManyWorld {
       processes: {
         ...base.processes,
         stop: async (name, options) => {
+          if (options.graceSeconds === 0 && this.live(node).isWell(name))
+            this.kills.push(`${node} kill ${name}`);
           const had = this.hasQuorum();
           const ids = await base.processes.stop(name, options);
           if (name === "etcd" && had && !this.hasQuorum()) this.quorumLosses += 1;

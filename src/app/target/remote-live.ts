@@ -4,7 +4,7 @@ import type { CommandsByProcess, LiveInventory } from "../../core/model/cluster/
 import { openEtcdMember } from "../../drivers/etcd/etcd-member.ts";
 import { remoteColdCopy, remoteCopyReader, remoteSize } from "../../drivers/etcd/remote-cold-copy.ts";
 import { openApiServer } from "../../drivers/kubernetes/probes/api-server.ts";
-import { dialThrough } from "../../drivers/network/dial.ts";
+import { dialThrough, isTunnelRefused } from "../../drivers/network/dial.ts";
 import { openNodeNetwork } from "../../drivers/network/node-network.ts";
 import { type ClientPairs, openProbes } from "../../drivers/network/probes.ts";
 import { openProcesses } from "../../drivers/runtime/open-processes.ts";
@@ -59,5 +59,7 @@ export function openRemoteLive(
     api: openApiServer(dial),
     network: openNodeNetwork(host),
     timer: systemTimer,
+    refusesTunnel: (endpoint, signal) =>
+      isTunnelRefused(dial, { kind: "tcp", host: endpoint.host, port: endpoint.port }, signal),
   };
 }

@@ -358,6 +358,13 @@ export interface ErrorParams {
   };
   /** The SSH servers of `nodes` refuse to forward connections, so the health of their components is unknown. */
   "tunnel-refused": { readonly nodes: readonly string[] };
+  /** `subject` is the process, the listener's address or the kubeconfig's path. */
+  "preflight-failed": {
+    readonly nodes: readonly string[];
+    readonly means: "supervisor" | "listener" | "etcd" | "api";
+    readonly subject: string;
+    readonly reason: Reason;
+  };
   /** `status` is the gRPC status code (0 to 16), `message` the server's message. */
   "rpc-failed": {
     readonly endpoint: string;

@@ -615,4 +615,5 @@ export const releasedSentences = {
     "a pod with a data volume is on an offline node and may still be writing; restart the workload when the node is back",
   "strategy-not-restored":
     "its old pod is not known to have ended, so its strategy may still be Recreate; when that pod is gone, restart it with --restart, or restore the strategy from its annotation perennial/rolling-update",
+  "actions-denied": "{user:word} has no permission to {actions}",
 } as const;

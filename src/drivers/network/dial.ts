@@ -6,7 +6,9 @@ import { toFailureReason } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { EndpointFault } from "../../core/model/faults.ts";
 import { type Reason, foreignText } from "../../core/model/reason.ts";
+import { getDeadlineMs } from "../system/deadlines.ts";
 import type { Host, StreamTarget } from "../system/host.ts";
+import { timeoutSignal } from "../system/timeout-signal.ts";
 
 /**
  * Opens a stream to a TCP address or Unix socket. Rejects with `endpoint-unreachable`, an SSH connection error, or the abort
@@ -37,6 +39,22 @@ export function dialThrough(host: Host): Dial {
         .finally(() => signal.removeEventListener("abort", stop));
     });
   return Object.assign(dial, { node: host.name });
+}
+
+/** Checks whether SSH refuses connections to an address. A listener that is down, or whose backlog is full, is not refused. */
+export async function isTunnelRefused(
+  dial: Dial,
+  target: StreamTarget,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  const ended = AbortSignal.any([timeoutSignal(getDeadlineMs("probe")), ...(signal ? [signal] : [])]);
+  try {
+    (await dial(target, ended)).destroy();
+    return false;
+  } catch (error) {
+    if (!isAppError(error) && !ended.aborted) throw error;
+    return isAppError(error, "endpoint-unreachable") && error.params.reason === "not-forwarded";
+  }
 }
 
 /**

@@ -11,6 +11,7 @@ import type { Failure } from "../../core/model/observation.ts";
 import type { Redirect } from "../../core/model/plan/reconfiguration.ts";
 import type { Reason } from "../../core/model/reason.ts";
 import type { Snapshot } from "../../core/model/run/run.ts";
+import type { RequiredAccess } from "../../core/plan/repair/required-access.ts";
 import type { NodeProcesses } from "./node-processes.ts";
 
 /**
@@ -32,6 +33,8 @@ export interface LiveNodePorts {
   /** Absent for a hosted control plane. */
   readonly network?: NodeNetwork;
   readonly timer: Timer;
+  /** Returns true if the node's SSH server allows no connection to a listener. Waits for no response. Absent without SSH. */
+  refusesTunnel?(endpoint: Endpoint, signal?: AbortSignal): Promise<boolean>;
 }
 
 export interface NodeNetwork {
@@ -164,11 +167,17 @@ export interface ApiServer {
   ): Promise<{ readonly leases: readonly LeaderLease[] } | { readonly failure: Reason }>;
   /** Clears the holder of a leader lease if that holder is known to be gone. Returns whether it did. */
   releaseLease?(request: LeaseRelease, signal?: AbortSignal): Promise<boolean>;
+  /** Returns the actions that the server denies to the user, or null if it is not ready or cannot be asked. */
+  listDenied?(request: PermissionsRequest, signal?: AbortSignal): Promise<readonly RequiredAccess[] | null>;
   /** Returns true only if the node's kubelet responds to the API server with 401. */
   isRejectedByKubelet?(
     request: Omit<WriteCheckRequest, "name"> & { readonly node: NodeName },
     signal?: AbortSignal,
   ): Promise<boolean>;
+}
+
+export interface PermissionsRequest extends Omit<WriteCheckRequest, "name"> {
+  readonly actions: readonly RequiredAccess[];
 }
 
 export interface AvailabilityRequest extends Omit<WriteCheckRequest, "name"> {

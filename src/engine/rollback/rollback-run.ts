@@ -8,6 +8,7 @@ import type { Lock } from "../lock/lock.ts";
 import { withLock } from "../lock/with-lock.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
 import { openRun } from "../run/open-run.ts";
+import { preflightReopened } from "../run/preflight.ts";
 import {
   createContext,
   zeroSecrets,
@@ -34,7 +35,7 @@ export interface RollbackOptions extends RunOptions {
  * @throws AppError, before any live change: `rollback-refused` with the objects that others have changed, `rollback-expired` with
  * the certificates that would be expired, `run-not-open` if there is nothing to roll back, `run-unknown`, `run-unfinished`
  * (another run), `run-unfinished-elsewhere`, `locked`, `journal-damaged`, `plan-invalid`, `store-mismatch` for a damaged backup,
- * `repair-other-cluster`
+ * `repair-other-cluster`, `preflight-failed`, `tunnel-refused`
  */
 export async function rollbackRun(
   ports: EnginePorts,
@@ -57,6 +58,7 @@ export async function rollbackRun(
       const context = createContext(ports, options, { ...opened, lock });
       await callHooks(context, "checkReopened");
       if (!options.acceptExpired && opened.view.state !== "rolling-back") await refuseExpired(context);
+      await preflightReopened(context, "back");
       return undo(context, lock, opened.view);
     },
   );

@@ -196,6 +196,12 @@ async function startStopped(context: RunContext): Promise<void> {
   for (const end of outcomes) if (end.status === "rejected" && !isProcessError(end.reason)) throw end.reason;
 }
 
+/** Starts the processes that an interrupted restart left stopped, for a resume that is refused. */
+export async function startStoppedOnly(context: RunContext): Promise<void> {
+  if (begun(context).length === 0) return;
+  await withCleanUp(context, () => callHooks(context, "setUp").then(() => startStopped(context)));
+}
+
 /** Returns the restart steps that have started but are neither done nor rolled back. */
 function begun(context: RunContext): readonly RestartStep[] {
   const { steps } = currentRunView(context);

@@ -6,7 +6,7 @@
 //   its steps. Otherwise, or if its `supplied` content is no longer available, it is abandoned.
 import { isSupplied } from "../../core/codec/content.ts";
 import { notSuppliedError } from "../../core/codec/supplied.ts";
-import { AppError } from "../../core/model/errors.ts";
+import { AppError, orError } from "../../core/model/errors.ts";
 import type { RunId } from "../../core/model/run/run-state.ts";
 import { hasLiveSteps, stageSteps } from "../../core/plan/common/steps.ts";
 import { isOpen } from "../journal/derive-run.ts";
@@ -16,9 +16,10 @@ import { withLock } from "../lock/with-lock.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
 import { findDownProcesses } from "../rollback/processes-down.ts";
 import { undoRun } from "../rollback/undo-run.ts";
-import { abandon, drive } from "./drive.ts";
+import { abandon, drive, startStoppedOnly } from "./drive.ts";
 import { readGuards } from "./guards.ts";
 import { openRun, type OpenedRun } from "./open-run.ts";
+import { preflightReopened } from "./preflight.ts";
 import {
   type ChangeWindow,
   checkWindow,
@@ -38,7 +39,8 @@ import { sweepOlder } from "./sweep.ts";
  * Resumes a run under the lock.
  * @param run the run's id; undefined for the unfinished run
  * @throws AppError `locked`, `run-unknown` (also if no run is unfinished), `run-not-open`, `journal-damaged`, `plan-invalid`;
- * `probe-needed` or `outside-window` before any change, unless a rollback is being finished; `repair-other-cluster`
+ * `probe-needed` or `outside-window` before any change, unless a rollback is being finished; `repair-other-cluster`,
+ * `preflight-failed`, `tunnel-refused`
  */
 export async function resumeRun(
   ports: EnginePorts,
@@ -93,6 +95,13 @@ async function resumeOpenedRun(
   if (view.state !== "rolling-back" && (await needsProbe(context)))
     throw new AppError("probe-needed", { run });
   await callHooks(context, "checkReopened");
+  try {
+    await preflightReopened(context, view.state === "rolling-back" ? "back" : "forward");
+  } catch (error) {
+    if (view.state !== "rolling-back") await orError(startStoppedOnly(context));
+    zeroSecrets(context);
+    throw error;
+  }
   await journal.append({ type: "resumed", actor: ports.processes.self(), ...journalledOptions(options) });
   context.emit({ type: "run-resumed", run });
   if (view.state === "rolling-back") return finishRollback(context);

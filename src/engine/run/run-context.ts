@@ -130,6 +130,8 @@ export interface RunMemory {
   readonly firstHeartbeats: Map<string, string>;
   /** True while a rollback restores expired etcd certificates. No quorum check could pass then, so they are skipped. */
   revivesExpired: boolean;
+  /** True if the plan has the outage order, but this process has found no evidence of an outage. Nodes then take turns. */
+  isOutageOver: boolean;
   /** The predicted effect of the rollback; null until one is prepared. */
   outlook: RollbackImpact | null;
 }
@@ -174,6 +176,7 @@ export function createContext(
     beforeManifest: new Map(),
     firstHeartbeats: new Map(),
     revivesExpired: false,
+    isOutageOver: false,
     outlook: null,
   };
   const { signal, window, minReady, approveCopies = async (_, isApproved) => isApproved } = options;

@@ -19,7 +19,9 @@ describe("renew super-admin.conf", () => {
   it("renews the file on the only node that has it", async () => {
     const { refusals, decisions } = await planWithFileOn("m1", "super-admin.conf");
     expect(refusals).toEqual([]);
-    expect(decisions.filter(({ action }) => action === "renew")).toMatchObject([{ slot: "m1/super-admin.conf" }]);
+    expect(decisions.filter(({ action }) => action === "renew")).toMatchObject([
+      { slot: "m1/super-admin.conf" },
+    ]);
   });
 
   it.each([

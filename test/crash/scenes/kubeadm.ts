@@ -17,6 +17,10 @@ export function kubeadmScene(cluster: MemoryKubeadm, plan: Plan, expectChanged: 
     kill: (process) => cluster.many.kill(process),
     advance: (ms) => cluster.many.advance(ms),
     snapshot: () => cluster.snapshot(),
+    listDisruptions: () => [
+      ...cluster.many.listDisruptions(),
+      ...(cluster.hasLostQuorum ? ["quorum lost"] : []),
+    ],
     expectApplied() {
       expectChanged();
       expectHealthy();

@@ -13,7 +13,16 @@ import { once, type Scene } from "./scene.ts";
 
 /** Three control-plane nodes and a worker, on which every process needs a restart. */
 export function rollingRenewal(): Scene {
-  const scene = manyScene({ expired: false, etcdReloads: false, workers: ["w1"] });
+  return healthyRenewal("rolling");
+}
+
+/** A plan in the outage order, for a cluster that is healthy. */
+export function endedOutage(): Scene {
+  return healthyRenewal("outage");
+}
+
+function healthyRenewal(order: "rolling" | "outage"): Scene {
+  const scene = manyScene({ order, expired: false, etcdReloads: false, workers: ["w1"] });
   const { many, plan, before } = scene;
   const expectHealthy = (): void => {
     expectRunning(scene);
@@ -25,6 +34,7 @@ export function rollingRenewal(): Scene {
     kill: (process) => many.kill(process),
     advance: (ms) => many.advance(ms),
     snapshot: () => ({ trees: many.trees(), temporaries: many.temporaries() }),
+    listDisruptions: () => many.listDisruptions(),
     expectApplied() {
       for (const [node, tree] of Object.entries(many.trees()))
         for (const path of node === "w1" ? [paths.node] : Object.values(presented))

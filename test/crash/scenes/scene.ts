@@ -16,6 +16,8 @@ export interface Scene {
   snapshot(): unknown;
   /** Does what the operation does after the engine's rollback. */
   finishRollback?(): Promise<void>;
+  /** Returns the losses of the quorum, cold copies and kills so far. */
+  listDisruptions?(): readonly string[];
   expectApplied(): void | Promise<void>;
   /** Checks what a restored snapshot does not show. */
   expectRolledBack(): void;

@@ -212,3 +212,31 @@ describe("a write to the API", () => {
     expect(await pending).toSatisfy(isReason);
   });
 });
+
+describe("a review of permissions", () => {
+  const actions = ["get", "list"].map((verb) => ({
+    verb,
+    group: "",
+    resource: "nodes",
+    namespace: null,
+    name: "",
+  }));
+
+  it.each([
+    ["lists the denied actions", 200, [actions[1]]],
+    ["has no result while the server is not ready", 500, null],
+  ])("%s", async (_, readiness, expected) => {
+    const endpoint = await https(made.server, (request, response) => {
+      let body = "";
+      request.on("data", (chunk: Buffer) => (body += chunk.toString()));
+      request.once("end", () => {
+        response.writeHead(request.url === "/readyz" ? readiness : 201, {
+          "content-type": "application/json",
+        });
+        response.end(JSON.stringify({ status: { allowed: body.includes('"verb":"get"') } }));
+      });
+    });
+    const request = { kubeconfig: kubeconfig(), user: "kubernetes-admin", endpoint, actions };
+    expect(await openApiServer().listDenied?.(request)).toEqual(expected);
+  });
+});

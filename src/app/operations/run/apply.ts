@@ -4,8 +4,7 @@ import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { Refusal } from "../../../core/model/plan/refusal.ts";
 import { makeReason } from "../../../core/model/reason.ts";
 import { isPlannedWithoutTunnels } from "../../../core/plan/common/legacy-plans.ts";
-import { notStartable } from "../../../core/plan/common/not-startable.ts";
-import { listRestartSteps, nodesOfSteps } from "../../../core/plan/common/steps.ts";
+import { hasLiveSteps } from "../../../core/plan/common/steps.ts";
 import { refuseShortLifetimes } from "../../../core/plan/renew/short-lifetime.ts";
 import { hasTouchedNothing } from "../../../engine/journal/derive-run.ts";
 import { checkNoForeignOpenRun } from "../../../engine/journal/foreign-runs.ts";
@@ -15,12 +14,13 @@ import type { KeyGenerator } from "../../../engine/ports/environment.ts";
 import { checkPlan } from "../../../engine/run/check-plan.ts";
 import { endUntouched } from "../../../engine/run/end-untouched.ts";
 import { readGuards } from "../../../engine/run/guards.ts";
+import { preflightRun } from "../../../engine/run/preflight.ts";
 import type { RunOptions } from "../../../engine/run/run-context.ts";
 import { runPlan } from "../../../engine/run/run-plan.ts";
 import type { RunResult } from "../../../engine/run/run-result.ts";
 import { checkStepGuards } from "../../../engine/run/step-hooks.ts";
 import { startKeys } from "../../../engine/steps/files/issue.ts";
-import { allInOrder, inParallel, maxConcurrentNodes } from "../../in-parallel.ts";
+import { allInOrder } from "../../in-parallel.ts";
 import { findClockRefusals } from "../../snapshot/clock-evidence.ts";
 import { preflightArchives } from "../../target/archive-of-plan.ts";
 import {
@@ -38,8 +38,7 @@ import {
 import { rememberPaths } from "../../target/remember-paths.ts";
 import { findRuns, findOpenRun, readRunPlan, runPlaces, type FoundRun } from "../../target/run-copies.ts";
 import { preflightState } from "../../target/state-preflight.ts";
-import { type Target, singlePlace, placeOfNode } from "../../target/target.ts";
-import { preflightTunnels } from "../../target/tunnel-preflight.ts";
+import { type Target, singlePlace } from "../../target/target.ts";
 import { refuseCopiesOfPlan } from "../reconfigure/refuse-copies.ts";
 import { preflightFiles } from "./file-preflight.ts";
 import { refuseStrandedRun } from "./stranded-run.ts";
@@ -57,8 +56,8 @@ export type ApplyOptions = RunOptions & {
 const recentMs = 60_000;
 
 /**
- * Applies a plan. Before the first write, checks the clock, the state directory, the files to replace, the processes to restart
- * and the destination of backup archives.
+ * Applies a plan. Before the first write, checks the clock, the state directory, the files to replace, the means to restart
+ * and verify, and the destination of backup archives.
  */
 export async function applyPlan(
   target: Target,
@@ -80,11 +79,10 @@ export async function applyPlan(
   await endUntouchedRuns(target, runs, options);
   const run = async (ports: EnginePorts, stores: Stores): Promise<RunResult> => {
     await allInOrder([
-      preflightTunnels(target, plan),
+      preflightRun({ ports, plan, signal: options.signal }),
       refuseCopiesOfPlan(target, plan, "forward"),
       preflightState(target, plan, ports),
       preflightFiles(plan, stores),
-      preflightProcesses(plan, ports, (node) => !recent && placeOfNode(target, node).isRemote === true),
     ]);
     await preflightArchives(plan, ports.store);
     // Record the paths before the run, so that they are also recorded if the run is interrupted and resumed.
@@ -103,13 +101,14 @@ export async function dryRunPlan(target: Target, plan: Plan, options: RunOptions
   refuseShortLifetimes(plan, { policy: target.cluster?.upkeep, existing: null });
   await refuseWhileOpen(target, plan);
   await checkClockForRun(target, plan, options);
-  await preflightTunnels(target, plan);
   if (plan.repair) {
     return withPlan(target, plan, async (ports) => {
       await preflightState(target, plan, ports);
       await checkStepGuards(ports, plan);
     });
   }
+  if (hasLiveSteps(plan))
+    await withPlan(target, plan, (ports) => preflightRun({ ports, plan, signal: options.signal }));
   const nodes = resolvePlaces(target, listAffectedNodes(plan));
   await withStores(nodes, async (stores) => {
     const ports = buildEnginePorts(target, { nodes, stores, live: null });
@@ -230,27 +229,4 @@ export async function checkClockForRun(
   const clockRefusals = await findClockRefusals(target, plan, recent?.silentServers);
   if (clockRefusals.length > 0 && !acceptClock) throw new AppError("refused", { refusals: clockRefusals });
   return clockRefusals;
-}
-
-/**
- * Rejects a plan if Perennial would be unable to start one of the processes that the plan restarts.
- * @param mayHaveLostRuntime true for a node whose SSH server may have stopped forwarding the runtime's socket since the plan
- * @throws AppError `refused`, `process-unknowable`
- */
-async function preflightProcesses(
-  plan: Plan,
-  { live }: EnginePorts,
-  mayHaveLostRuntime: (node: string) => boolean,
-): Promise<void> {
-  if (live === undefined) return;
-  const nodes = nodesOfSteps(plan);
-  const results = await inParallel(listRestartSteps(plan), maxConcurrentNodes, async ({ id, consumer }) => {
-    const node = nodes.get(id) ?? "";
-    if (mayHaveLostRuntime(node)) await live(node).processes.observe(consumer);
-    const startability = await live(node).processes.startability(consumer);
-    const isRefused = startability.state === "cannot";
-    return isRefused ? [notStartable({ node, consumer, ...startability })] : [];
-  });
-  const refusals: readonly Refusal[] = results.flat();
-  if (refusals.length > 0) throw new AppError("refused", { refusals });
 }

@@ -40,7 +40,6 @@ import {
 } from "../../target/engine-ports.ts";
 import { findRuns, findOpenRun, runPlaces, readFromFirstPlace } from "../../target/run-copies.ts";
 import { mainState, placeOfNode, type Target } from "../../target/target.ts";
-import { preflightTunnels } from "../../target/tunnel-preflight.ts";
 import { refuseCopiesOfPlan } from "../reconfigure/refuse-copies.ts";
 import { checkClockForRun, refuseOtherTarget } from "./apply.ts";
 import { summarizeRun } from "./run-summary.ts";
@@ -98,7 +97,6 @@ export async function resume(
   const overruled = view.state === "rolling-back" ? [] : await checkClockForRun(target, plan, options);
   try {
     const result = await withPlan(target, plan, async (ports) => {
-      await preflightTunnels(target, plan);
       await refuseCopiesOfPlan(target, plan, view.state === "rolling-back" ? "back" : "forward");
       return resumeRun(ports, id, { ...options, overruled });
     });
@@ -182,10 +180,7 @@ export async function rollback(
   refuseOtherTarget(target, plan);
   return withPlan(target, plan, async (ports) => {
     // Before `all-staged`, a run has only temporary files to remove.
-    if (view.allStaged) {
-      await preflightTunnels(target, plan);
-      await refuseCopiesOfPlan(target, plan, "back");
-    }
+    if (view.allStaged) await refuseCopiesOfPlan(target, plan, "back");
     return rollbackRun(ports, id, options);
   });
 }

@@ -103,7 +103,9 @@ function refuseUnrenewableNames(facts: Facts, request: RenewRequest): readonly R
 /** A name without a node selects a certificate where it exists. kubeadm writes super-admin.conf on one node only. */
 function belongsToOtherNodes(facts: Facts, named: SlotFacts, { names }: RenewRequest): boolean {
   if (names.includes(named.slot.id) || isUsedOnNode(facts, named)) return false;
-  return [...facts.slots.values()].some((one) => one.slot.name === named.slot.name && isUsedOnNode(facts, one));
+  return [...facts.slots.values()].some(
+    (one) => one.slot.name === named.slot.name && isUsedOnNode(facts, one),
+  );
 }
 
 /** Returns false for a missing certificate that its node does not need. */

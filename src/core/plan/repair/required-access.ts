@@ -18,6 +18,15 @@ function on(verb: string, { group, resource, namespace, name }: ObjectName): Req
   return { verb, group, resource, namespace, name };
 }
 
+export function csrApprovalAccess(name: string): RequiredAccess {
+  return on("update", {
+    group: "certificates.k8s.io",
+    resource: "certificatesigningrequests/approval",
+    namespace: null,
+    name,
+  });
+}
+
 function accessOfStep(step: RepairStep): readonly RequiredAccess[] {
   switch (step.kind) {
     case "issue-serving":
@@ -39,7 +48,7 @@ function accessOfStep(step: RepairStep): readonly RequiredAccess[] {
     case "approve-csr": {
       const base = { group: "certificates.k8s.io", namespace: null };
       return [
-        on("update", { ...base, resource: "certificatesigningrequests/approval", name: step.name }),
+        csrApprovalAccess(step.name),
         on("approve", { ...base, resource: "signers", name: "kubernetes.io/kubelet-serving" }),
       ];
     }

@@ -9,6 +9,8 @@ export function openApiServer(dial?: Dial): ApiServer {
   return {
     writeFailure: async (request, signal) =>
       (await import("./write-check.ts")).checkWrite({ ...request, dial }, signal),
+    listDenied: async (request, signal) =>
+      (await import("./permissions.ts")).listDenied({ ...request, dial }, signal),
     nodeReports: async (request, signal) =>
       (await import("./node-reports.ts")).readNodeReports({ ...request, dial }, signal),
     availability: async (request, signal) =>

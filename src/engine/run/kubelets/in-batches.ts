@@ -56,7 +56,8 @@ export const preparePacing = memoize(startPacing);
 
 async function startPacing(context: RunContext): Promise<Pacing | null> {
   const { plan, ports } = context;
-  if (plan.nodes?.order !== "rolling" || ports.live === undefined) return null;
+  if ((plan.nodes?.order !== "rolling" && !context.memory.isOutageOver) || ports.live === undefined)
+    return null;
   const steps = listNodeSteps(plan);
   const down = new Set(
     steps.flatMap(({ node, step }) => {

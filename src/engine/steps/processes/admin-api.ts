@@ -26,7 +26,7 @@ export function adminAccessFor(context: RunContext, { id }: { readonly id: strin
  * exist.
  */
 export async function asAdmin<T>(
-  { ports }: RunContext,
+  { ports }: Pick<RunContext, "ports">,
   { kubeconfig: address, user, endpoint }: AdminAccess,
   call: (login: AdminLogin) => Promise<T>,
 ): Promise<T | undefined> {

@@ -3,6 +3,7 @@
 // A kubelet that has not reached the API since it started creates a mirror pod before it starts a static pod. An API server
 // without etcd accepts that request and does not respond. Stopping the API server makes the request fail, and the kubelet
 // continues.
+import { hasReached } from "../../../core/model/observation.ts";
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import { listRestartSteps, planOfNode } from "../../../core/plan/common/steps.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
@@ -60,7 +61,8 @@ async function stopIfHanging(context: RunContext, live: LiveNodePorts, step: Res
     return;
   const { instances } = await live.processes.observe(consumer);
   if (!instances.some(({ state }) => state === "running")) return;
-  if ((await checkProcessHealth(context, live, { consumer, check, access: null })) === null) return;
+  const failure = await checkProcessHealth(context, live, { consumer, check, access: null });
+  if (failure === null || !hasReached(failure)) return;
   // The API server's own step then waits for the successor, and does not restart it again.
   await context.journal.append({ type: "bounce-begun", step: id, instances: instances.map((one) => one.id) });
   await context.lock.fence(nodeOf(context, id));

@@ -18,6 +18,7 @@ import { nothingToUndo, type StepHandler } from "../step-handler.ts";
 import { createGateError, readMembers } from "./members.ts";
 
 const pollMs = 300;
+const unplannedSeconds = 90;
 
 export const gate: StepHandler<GateStep> = {
   changesLive: false,
@@ -42,6 +43,17 @@ async function passAll(context: RunContext, steps: readonly GateStep[]): Promise
     context.emit({ type: "step-done", phase: "gate", step, changed: false });
     await context.ports.failpoints.hit("run.after-gate");
   }
+}
+
+/** Waits for a quorum before a step that the plan has not put behind a gate. @throws AppError `gate-refused` */
+export async function awaitQuorum(context: RunContext, id: string): Promise<void> {
+  const { length: members } = await pass(context, {
+    kind: "gate",
+    id,
+    demand: "quorum",
+    timeoutSeconds: unplannedSeconds,
+  });
+  context.emit({ type: "gate-passed", step: id, demand: "quorum", members });
 }
 
 /** Polls the members until the gate passes. @throws AppError `gate-refused` on timeout */

@@ -10,12 +10,11 @@ import { type RunContext, currentRunView } from "../../run/run-context.ts";
 import { withEtcd } from "./etcd-target.ts";
 
 /** A failed check, described for the operator. */
-export interface FailedLiveCheck {
+export type FailedLiveCheck = Failure & {
   readonly what: "served" | "health";
   /** Id of the endpoint, or name of the consumer */
   readonly where: string;
-  readonly reason: Reason;
-}
+};
 
 /** Checks that the endpoint serves the expected certificate and that it has not expired. Returns null on success. */
 export async function checkServedCertificate(
@@ -24,8 +23,12 @@ export async function checkServedCertificate(
   expectation: ServedExpectation,
 ): Promise<FailedLiveCheck | null> {
   const served = await live.probes.served(expectation.endpoint, context.signal);
-  const fail = (reason: Reason): FailedLiveCheck => ({ what: "served", where: expectation.id, reason });
-  if (served.state !== "served") return fail(served.reason);
+  const fail = (reason: Reason): FailedLiveCheck => ({
+    ...bad(reason),
+    what: "served",
+    where: expectation.id,
+  });
+  if (served.state !== "served") return { ...served, what: "served", where: expectation.id };
   const issued = expectation.slot === null ? undefined : currentRunView(context).issued.get(expectation.slot);
   const expected = issued?.certificateSha256 ?? expectation.sha256;
   if (expected !== null && served.certificateSha256 !== expected)
@@ -46,7 +49,7 @@ export async function checkProcessHealth(
   { consumer, check, access }: ProcessHealthRequest,
 ): Promise<FailedLiveCheck | null> {
   const problem = await runHealthCheck(context, live, { consumer, check, access });
-  return problem === null ? null : { what: "health", where: consumer, reason: problem.reason };
+  return problem === null ? null : { ...problem, what: "health", where: consumer };
 }
 
 export interface ProcessHealthRequest {

@@ -6,6 +6,8 @@ import {
   stopObjections,
   chooseNextLeader,
   checkEtcdQuorum,
+  countVoters,
+  quorumSize,
 } from "../../../core/checks/nodes/quorum.ts";
 import type { NodeName } from "../../../core/model/address.ts";
 import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
@@ -74,15 +76,30 @@ async function until(
     signal: context.signal,
     timeoutMs: maxWaitMs,
     intervalMs: pollMs,
-    until: (readings) =>
-      findBlockers(readings).length === 0 ||
-      lacksEtcdQuorum(readings) ||
-      // Members that started without a quorum never respond. The plan has other evidence of the outage.
-      (context.plan.nodes?.order === "outage" && checkEtcdQuorum(readings).length > 0) ||
-      context.plan.nodes?.acceptOutage === true,
+    until: (readings) => findBlockers(readings).length === 0 || isExcused(context, readings, node),
   });
   if (!isTimedOut) return last;
   throw await createGateError(context, last, { step: step.id, node, objections: findBlockers(last) });
+}
+
+/** Checks whether a member may be stopped although the others are not all healthy. */
+function isExcused(
+  { plan, memory }: RunContext,
+  readings: readonly MemberReading[],
+  node: NodeName,
+): boolean {
+  const { order, acceptOutage = false } = plan.nodes ?? {};
+  if (!memory.isOutageOver)
+    // Members that started without a quorum never respond. `observeOutage` has found other evidence of the outage.
+    return (
+      acceptOutage ||
+      lacksEtcdQuorum(readings) ||
+      (order === "outage" && checkEtcdQuorum(readings).length > 0)
+    );
+  const needed = quorumSize(countVoters(readings).voters);
+  const others = readings.filter((one) => one.node !== node);
+  // The recovery may still have to repair other members, and the operator's consent covers only an unavoidable outage.
+  return countVoters(others).healthy >= needed || (acceptOutage && others.length < needed);
 }
 
 /** Checks whether a rollback leaves a node's member with settings with which it cannot start. Waiting for it would never end. */

@@ -175,7 +175,7 @@ export async function gracePeriod(
     const { shortTimeoutProbes: probes = live.probes } = live;
     const served = await Promise.all(demands.map(({ endpoint }) => probes.served(endpoint, context.signal)));
     const isOut = (one: ServedFacts): boolean =>
-      one.state === "bad" || (one.state === "unknown" && one.isSilent === true && isRecovery(context.plan));
+      one.state === "bad" || (one.state === "unknown" && one.isSilent === true && isRecovery(context));
     if (!served.every(isOut)) return graceSeconds;
   }
   // For an operator's custom stop command, the grace period is its timeout.
@@ -183,8 +183,8 @@ export async function gracePeriod(
 }
 
 /** Checks whether the plan has evidence of an outage. Otherwise, a listener that misses a short timeout may only be busy. */
-function isRecovery({ nodes, decisions }: RunContext["plan"]): boolean {
-  if (nodes !== undefined) return nodes.order === "outage";
+function isRecovery({ plan: { nodes, decisions }, memory }: RunContext): boolean {
+  if (nodes !== undefined) return nodes.order === "outage" && !memory.isOutageOver;
   return decisions.some(({ reasons }) => reasons.some(({ code }) => code === "expired"));
 }
 

@@ -8,7 +8,9 @@
 // because that successor was unhealthy.
 import { isClient, restartsSerially } from "../../../core/checks/nodes/consumers.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { hasReached } from "../../../core/model/observation.ts";
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";
+import { findImpairedNodes } from "../../../core/plan/common/known-defects.ts";
 import { noSuccessor } from "../../journal/derive-run.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
@@ -35,6 +37,7 @@ import {
   checkServedCertificate,
   healthPolling,
 } from "./live-checks.ts";
+import { observeOutage } from "./outage.ts";
 import { findSupervisor } from "./process-errors.ts";
 import { guardQuorum } from "./quorum-guard.ts";
 import { noteHeartbeats } from "./ready.ts";
@@ -45,13 +48,18 @@ import {
   findRunningSuccessor,
   reportProcessState,
 } from "./replace-process.ts";
+import { restartInTurns } from "./restart-in-turns.ts";
 import { prepareUndoRestarts } from "./undo-restarts.ts";
+
+/** Long enough for a lost SSH connection to be opened again. */
+const unknownHealthMs = 30_000;
 
 export const restartHandler: StepHandler<RestartStep> = {
   changesLive: true,
   apply: restartAll,
   recover: restartAll,
   prepareUndo: prepareUndoRestarts,
+  setUp: observeOutage,
 };
 
 /** Runs the restart steps, nodes in parallel. Nodes take turns instead if other replicas can keep serving during a restart. */
@@ -59,6 +67,8 @@ async function restartAll(context: RunContext, steps: readonly RestartStep[]): P
   const nodes = [...new Set(steps.map(({ id }) => nodeOf(context, id)))];
   if (steps.some(({ consumer }) => isClient(consumer)))
     await noteHeartbeats(context, ({ need }) => need !== null);
+  if (context.memory.isOutageOver && !isOnWorkers(context, nodes))
+    return restartInTurns(context, steps, (own) => restartInWaves(context, own));
   const isAlone = nodes.length < 2 || (await isAnyHealthy(context, steps));
   if (isAlone) return restartInWaves(context, steps);
   const outcomes = await Promise.allSettled(
@@ -72,8 +82,14 @@ async function restartAll(context: RunContext, steps: readonly RestartStep[]): P
   for (const end of outcomes) if (end.status === "rejected") throw end.reason;
 }
 
+function isOnWorkers({ plan }: RunContext, names: readonly string[]): boolean {
+  return plan.phases.some(
+    ({ id, nodes }) => id === "workers" && nodes.some(({ node }) => names.includes(node)),
+  );
+}
+
 /**
- * Returns true if a process that is restarted one node at a time is healthy. If none is, taking turns keeps no service up. A
+ * Returns true if a process that is restarted one node at a time may be healthy. If none is, taking turns keeps no service up. A
  * process without a health check counts as healthy while it runs.
  */
 async function isAnyHealthy(context: RunContext, steps: readonly RestartStep[]): Promise<boolean> {
@@ -81,8 +97,10 @@ async function isAnyHealthy(context: RunContext, steps: readonly RestartStep[]):
     .filter(({ consumer, isOutOfService }) => restartsSerially(consumer) && isOutOfService !== true)
     .map(async ({ health, access, consumer, ...step }) => {
       const live = livePortsForStep(context, step);
-      if (health.form !== "none")
-        return (await checkProcessHealth(context, live, { consumer, check: health, access })) === null;
+      if (health.form !== "none") {
+        const found = await checkProcessHealth(context, live, { consumer, check: health, access });
+        return found === null || !hasReached(found);
+      }
       const { instances } = await live.processes.observe(consumer);
       return instances.some(({ state }) => state === "running");
     });
@@ -127,7 +145,7 @@ async function restartOne(context: RunContext, step: RestartStep): Promise<boole
     // A leader whose files do not change is only checked.
     const reloads = step.reloadSeconds > 0 || !isClient(step.consumer);
     if (reloads) reportProcessState(context, step, "reloading");
-    const failedCheck = await awaitHealthy(context, step, step.reloadSeconds * 1000);
+    const failedCheck = await awaitReload(context, step);
     if (failedCheck === null && !(await isRejectedByKubelet(context, step))) {
       if (reloads) reportProcessState(context, step, "reloaded");
       await journal.append({ type: "effect", step: step.id, sha256: "reloaded" });
@@ -158,6 +176,14 @@ async function restartOne(context: RunContext, step: RestartStep): Promise<boole
   reportProcessState(context, step, "well");
   await ports.failpoints.hit("run.after-bounce");
   return true;
+}
+
+/** Waits for a process to reload its files. Unless the plan expects it to hang, a check without a result is repeated for longer. */
+async function awaitReload(context: RunContext, step: RestartStep): Promise<FailedLiveCheck | null> {
+  const found = await awaitHealthy(context, step, step.reloadSeconds * 1000);
+  if (found?.state !== "unknown") return found;
+  const isImpaired = findImpairedNodes(context.plan, context.ports.clock.now());
+  return isImpaired(nodeOf(context, step.id)) ? found : awaitHealthy(context, step, unknownHealthMs);
 }
 
 /**

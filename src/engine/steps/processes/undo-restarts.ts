@@ -1,6 +1,7 @@
 // Rolls back `bounce` steps.
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, type ErrorParams } from "../../../core/model/errors.ts";
+import { bad } from "../../../core/model/observation.ts";
 import { isExpired } from "../../../core/model/pki/validity.ts";
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import { noReason } from "../../../core/model/reason.ts";
@@ -100,9 +101,10 @@ async function reloadsPreviousFiles(context: RunContext, step: RestartStep): Pro
     return true;
   const live = livePortsForStep(context, step);
   const findRenewed = async (): Promise<FailedLiveCheck | null> => {
-    for (const expectation of step.demands.filter(({ slot }) => slot !== null))
-      if ((await checkServedCertificate(context, live, expectation)) === null)
-        return { what: "served", where: expectation.id, reason: noReason };
+    for (const expectation of step.demands.filter(({ slot }) => slot !== null)) {
+      const found = await checkServedCertificate(context, live, expectation);
+      if (found?.state !== "bad") return found ?? { ...bad(noReason), what: "served", where: expectation.id };
+    }
     return null;
   };
   if ((await findRenewed()) === null) return true;
@@ -111,7 +113,6 @@ async function reloadsPreviousFiles(context: RunContext, step: RestartStep): Pro
     findRenewed,
     healthPolling(live, step.reloadSeconds * 1000, context.signal),
   );
-  // A cancelled probe looks like a process that no longer serves the renewed certificate.
   checkSignal(context);
   return !isTimedOut;
 }
@@ -126,11 +127,11 @@ function restoresExpired({ plan, ports }: RunContext, { demands }: RestartStep):
 
 type RestartFailure = ErrorParams["rebounce-failed"]["failures"][number];
 
-/** Checks whether the step restarts a healthy API server that also works with the restored files. */
+/** Checks whether the step restarts an API server that may be healthy, and that also works with the restored files. */
 async function keepsServing(context: RunContext, step: RestartStep): Promise<boolean> {
   if (step.consumer !== "kube-apiserver" || context.ports.live === undefined) return false;
   if (failsWithRestoredFiles(context, step) || restoresExpired(context, step)) return false;
-  return step.health.form !== "none" && (await checkHealth(context, step)) === null;
+  return step.health.form !== "none" && (await checkHealth(context, step))?.state !== "bad";
 }
 
 export function checkHealth(context: RunContext, step: RestartStep): Promise<FailedLiveCheck | null> {

@@ -120,9 +120,10 @@ async function writeShortfall(
   );
   if (failure === undefined)
     return {
+      state: "unknown",
       what: "health",
       where: api.kubeconfig,
       reason: makeReason("does-not-exist", { name: "the kubeconfig" }),
     };
-  return failure === null ? null : { what: "health", where: "kube-apiserver", reason: failure.reason };
+  return failure === null ? null : { ...failure, what: "health", where: "kube-apiserver" };
 }

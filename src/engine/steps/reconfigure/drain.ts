@@ -97,7 +97,7 @@ async function stopBeforeRestore(context: RunContext, step: DrainStep): Promise<
   const node = nodeOf(context, step.id);
   if (!swaps.some((one) => one.object === etcd.changedManifest && isBegun(context, one))) return;
   await settle(context, step);
-  if (apiServer === undefined || (await checkHealth(context, apiServer)) !== null) return;
+  if (apiServer === undefined || (await checkHealth(context, apiServer))?.state === "bad") return;
   await context.lock.fence(node);
   reportProcessState(context, apiServer, "stopping");
   await stopIfThere(livePortsForStep(context, step), apiServer.consumer, apiServer.graceSeconds);

@@ -104,7 +104,7 @@ async function awaitMembersStopped(context: RunContext, step: UpdateMembersStep)
         signal: context.signal,
         timeoutMs: memberStopMs,
         intervalMs: 500,
-        until: ({ state }) => state !== "served",
+        until: ({ state }) => state === "bad",
       });
   });
 }

@@ -565,6 +565,7 @@ export const reasons: ReasonWording = {
   "staged-value-missing": "the staged value no longer exists",
   "staged-value-changed": "the staged value was modified",
   "list-forbidden": (p) => `no permission to list ${p.kind}`,
+  "actions-denied": (p) => `${p.user} has no permission to ${p.actions}`,
   "patch-forbidden": (p) => `no permission to patch ${p.name}`,
   "object-too-large": (p) => `${p.name} would exceed 1 MiB`,
   // etcd snapshots

@@ -547,6 +547,7 @@ export const reasons: ReasonWording = {
   "staged-value-missing": "暂存的新值已不存在",
   "staged-value-changed": "暂存的新值已被修改",
   "list-forbidden": (p) => `没有列出 ${p.kind} 的权限`,
+  "actions-denied": (p) => `${p.user} 缺少以下权限：${p.actions}`,
   "patch-forbidden": (p) => `没有修改 ${p.name} 的权限`,
   "object-too-large": (p) => `${p.name} 将超过 1 MiB`,
   // etcd snapshots

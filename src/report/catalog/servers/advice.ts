@@ -95,6 +95,7 @@ export const serversAdvice = {
       ),
       ...resumeOrRollBack(tool),
     ],
+    "preflight-failed": ({ means }) => [note(`restore-${means}-access`)],
     "command-failed": () => [note("run-by-hand")],
     "tunnel-refused": () => [note("allow-forwarding")],
     "endpoint-unreachable": adviseEndpoint,

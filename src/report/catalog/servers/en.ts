@@ -44,6 +44,28 @@ export const serversWords = {
           "find the component's static pod manifest; resume and rollback restore any manifest that the run has moved",
       },
     },
+    "preflight-failed": {
+      meaning: "An operation was refused, because it could not restart or verify a component.",
+      message: ({ nodes, means, subject, reason }) => {
+        const action = {
+          supervisor: `query the process ${subject}`,
+          listener: `probe the listener ${subject}`,
+          etcd: `query etcd at ${subject}`,
+          api: `use the Kubernetes API with ${subject}`,
+        }[means];
+        return `preflight check failed on ${nodes.join(", ")}: cannot ${action}: ${reason}`;
+      },
+      actions: {
+        "restore-supervisor-access":
+          "make sure that the container runtime, systemd or status command named above responds to root on the node, then run the same command again",
+        "restore-listener-access":
+          "make sure that the node can connect to this address and may query it (firewall, routes, authentication), then run the same command again",
+        "restore-etcd-access":
+          "make sure that the node can connect to etcd, and that etcd's CA or client certificate and its key are readable, then run the same command again",
+        "restore-api-access":
+          "grant these permissions to the kubeconfig's user (kubeadm uses the ClusterRoleBinding kubeadm:cluster-admins), then run the same command again",
+      },
+    },
     "command-failed": {
       meaning: "An external command failed.",
       message: (p) => `${p.command} failed: ${p.reason}`,

@@ -42,6 +42,28 @@ export const serversWords: Translation<typeof englishWords> = {
         "find-manifest": "查找该组件的静态 Pod 清单；resume 和 rollback 会恢复本次运行移走的清单",
       },
     },
+    "preflight-failed": {
+      meaning: "无法重启或验证某个组件，操作被拒绝。",
+      message: ({ nodes, means, subject, reason }) => {
+        const action = {
+          supervisor: `查询进程 ${subject}`,
+          listener: `探测监听地址 ${subject}`,
+          etcd: `通过 ${subject} 查询 etcd`,
+          api: `使用 ${subject} 访问 Kubernetes API`,
+        }[means];
+        return `${nodes.join("、")} 未通过前置检查：无法${action}：${reason}`;
+      },
+      actions: {
+        "restore-supervisor-access":
+          "确认 root 在该节点上可以使用上述容器运行时、systemd 或状态命令，然后重新执行同一命令",
+        "restore-listener-access":
+          "确认该节点可以连接并查询此地址（防火墙、路由、身份认证），然后重新执行同一命令",
+        "restore-etcd-access":
+          "确认该节点可以连接 etcd，且 etcd 的 CA 或客户端证书及其私钥可读，然后重新执行同一命令",
+        "restore-api-access":
+          "为该 kubeconfig 的用户授予上述权限（kubeadm 使用 ClusterRoleBinding kubeadm:cluster-admins），然后重新执行同一命令",
+      },
+    },
     "command-failed": {
       meaning: "外部命令执行失败。",
       message: (p) => `${p.command} 执行失败：${p.reason}`,
