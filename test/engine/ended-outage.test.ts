@@ -40,7 +40,7 @@ describe("a healthy cluster", () => {
       const fewest = watchFewest(scene);
       expect(await many.once(({ ports }) => resumeRun(ports, undefined))).toMatchObject(succeeded);
       expect(fewest).toEqual({ kubelet: 2, etcd: 2, "kube-apiserver": 2 });
-      expect(many.log.filter((line) => line.endsWith("stop etcd")).at(-1)).toBe("m1 stop etcd");
+      expect(many.log.findLast((line) => line.endsWith("stop etcd"))).toBe("m1 stop etcd");
       expectRunning(scene);
       const undone = await rollbackRun(many.spawn().ports, "last", { acceptExpired: false });
       expect(undone).toMatchObject({ outcome: "rolled-back", error: null });

@@ -48,6 +48,7 @@ interface ProcessReplacement {
     | "graceSeconds"
     | "timeoutSeconds"
     | "demands"
+    | "health"
     | "isOutOfService"
     | "reloadsUnit"
   >;
@@ -168,14 +169,18 @@ async function stopOrRevive(
 export async function gracePeriod(
   context: RunContext,
   live: LiveNodePorts,
-  { consumer, graceSeconds, demands, commands, isOutOfService }: ProcessReplacement["step"],
+  { consumer, graceSeconds, demands, health, commands, isOutOfService }: ProcessReplacement["step"],
 ): Promise<number> {
   if (consumer === "etcd" || demands.length === 0) return graceSeconds;
   if (isOutOfService !== true) {
     const { shortTimeoutProbes: probes = live.probes } = live;
-    const served = await Promise.all(demands.map(({ endpoint }) => probes.served(endpoint, context.signal)));
+    const [served, healthFailure] = await Promise.all([
+      Promise.all(demands.map(({ endpoint }) => probes.served(endpoint, context.signal))),
+      health.form === "http" ? probes.checkHealth(health.endpoint, health.path, context.signal) : undefined,
+    ]);
+    const mayHang = isRecovery(context) && healthFailure !== null;
     const isOut = (one: ServedFacts): boolean =>
-      one.state === "bad" || (one.state === "unknown" && one.isSilent === true && isRecovery(context));
+      one.state === "bad" || (one.state === "unknown" && one.isSilent === true && mayHang);
     if (!served.every(isOut)) return graceSeconds;
   }
   // For an operator's custom stop command, the grace period is its timeout.
