@@ -62,8 +62,15 @@ describe("a reported case", needs("kubernetes", "kubectl", "etcd"), () => {
     expect(rows.filter(({ alarm, notAfter }) => alarm && (notAfter ?? Infinity) < now + withinMs)).toEqual(
       [],
     );
-    expect(problemsIn(withoutProbes(facts)).map(summarize)).toEqual([]);
-    expect(problemsIn({ ...withoutProbes(facts), stored: [] }).map(summarize)).toEqual([]);
+    // A certificate that is read neither from a Secret nor from a pod is the only warning.
+    const expectUnchecked = (partial: InClusterFacts, isUnread: boolean) =>
+      expect(problemsIn(partial).map(({ code }) => code)).toEqual(isUnread ? ["backend-not-checked"] : []);
+    const verified = healthy.callers.filter(({ notAfter }) => notAfter !== null);
+    expectUnchecked(
+      withoutProbes(facts),
+      verified.some(({ secret }) => secret === null),
+    );
+    expectUnchecked({ ...withoutProbes(facts), stored: [] }, verified.length > 0);
 
     const problems = problemsIn(await cluster.install(one.objects(true), false));
     const found = problems.map(summarize);
