@@ -90,7 +90,7 @@ async function readMember(
       return stream;
     });
   const answer = await orError(
-    requestHedged(target, { ...options, dial: watched }, (etcd) =>
+    requestHedged(target, { ...options, dial: watched && Object.assign(watched, dial) }, (etcd) =>
       readMemberStatus(etcd, withSignal(signal)),
     ),
   );

@@ -12,13 +12,18 @@ export interface CallTimes {
   /** Timeout for the whole call; null to apply only `idleMs`. */
   readonly deadlineMs: number | null;
   readonly idleMs: number;
+  /** Time that does not count; see `Host.getSetupMs`. */
+  readonly getSetupMs?: (() => number) | undefined;
 }
 
 /**
  * Starts the timeout of a call to a server. When the timeout expires, the timer's signal is aborted with the error that `failure`
  * returns.
  */
-export function startCallTimer({ deadlineMs, idleMs }: CallTimes, failure: () => Error): CallTimer {
+export function startCallTimer(
+  { deadlineMs, idleMs, getSetupMs = () => 0 }: CallTimes,
+  failure: () => Error,
+): CallTimer {
   const abort = new AbortController();
   let timer: NodeJS.Timeout | null = null;
   const stop = () => {
@@ -26,8 +31,14 @@ export function startCallTimer({ deadlineMs, idleMs }: CallTimes, failure: () =>
   };
   const start = (ms: number) => {
     stop();
+    const setupMsBefore = getSetupMs();
+    const expire = (): void => {
+      const setupMs = getSetupMs() - setupMsBefore;
+      if (setupMs > 0) start(setupMs);
+      else abort.abort(failure());
+    };
     // Beyond 2^31 - 1 ms Node's timers fire at once.
-    timer = setTimeout(() => abort.abort(failure()), Math.min(ms, 2 ** 31 - 1));
+    timer = setTimeout(expire, Math.min(ms, 2 ** 31 - 1));
   };
   async function* watch<T>(chunks: AsyncIterator<T>): AsyncGenerator<T> {
     for (;;) {

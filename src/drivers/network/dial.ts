@@ -8,7 +8,8 @@ import type { EndpointFault } from "../../core/model/faults.ts";
 import { type Reason, foreignText } from "../../core/model/reason.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
 import type { Host, StreamTarget } from "../system/host.ts";
-import { timeoutSignal } from "../system/timeout-signal.ts";
+import { TimeoutError } from "../system/timeout-error.ts";
+import { type CallTimer, startCallTimer } from "./call-timer.ts";
 
 /**
  * Opens a stream to a TCP address or Unix socket. Rejects with `endpoint-unreachable`, an SSH connection error, or the abort
@@ -18,6 +19,7 @@ export interface Dial {
   (target: StreamTarget, signal: AbortSignal): Promise<Duplex>;
   /** The node from which the connections are made, for messages. */
   readonly node?: string;
+  readonly getSetupMs?: Host["getSetupMs"];
 }
 
 /**
@@ -38,7 +40,15 @@ export function dialThrough(host: Host): Dial {
         .then((stream) => (signal.aborted ? void stream.destroy() : resolve(stream)), reject)
         .finally(() => signal.removeEventListener("abort", stop));
     });
-  return Object.assign(dial, { node: host.name });
+  return Object.assign(dial, { node: host.name, getSetupMs: host.getSetupMs });
+}
+
+/** Starts the timeout of a connection attempt. */
+export function startDialTimer(dial: Dial | undefined, deadlineMs: number): CallTimer {
+  return startCallTimer(
+    { deadlineMs, idleMs: deadlineMs, getSetupMs: dial?.getSetupMs },
+    () => new TimeoutError(),
+  );
 }
 
 /** Checks whether SSH refuses connections to an address. A listener that is down, or whose backlog is full, is not refused. */
@@ -47,13 +57,16 @@ export async function isTunnelRefused(
   target: StreamTarget,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  const ended = AbortSignal.any([timeoutSignal(getDeadlineMs("probe")), ...(signal ? [signal] : [])]);
+  const timer = startDialTimer(dial, getDeadlineMs("probe"));
+  const ended = AbortSignal.any([timer.signal, ...(signal ? [signal] : [])]);
   try {
     (await dial(target, ended)).destroy();
     return false;
   } catch (error) {
     if (!isAppError(error) && !ended.aborted) throw error;
     return isAppError(error, "endpoint-unreachable") && error.params.reason === "not-forwarded";
+  } finally {
+    timer.stop();
   }
 }
 

@@ -3,9 +3,8 @@ import { constants } from "node:http2";
 import { AppError } from "../../core/model/errors.ts";
 import { type Reason, foreignText, makeReason } from "../../core/model/reason.ts";
 import { startActivity, toFailureOutcome } from "../system/activities.ts";
-import { timeoutSignal } from "../system/timeout-signal.ts";
 import { type CallTimer, startCallTimer } from "./call-timer.ts";
-import type { Dial } from "./dial.ts";
+import { type Dial, startDialTimer } from "./dial.ts";
 import {
   type GrpcResponse,
   type Call,
@@ -97,13 +96,14 @@ class Connection implements GrpcConnection {
   ): AsyncGenerator<Uint8Array> {
     if (this.#closing.signal.aborted) throw new TypeError("the connection was closed");
     const { deadlineMs = null, signal } = options;
-    const timer = startCallTimer({ deadlineMs, idleMs: this.#options.deadlineMs }, () =>
+    const { deadlineMs: idleMs, dial } = this.#options;
+    const timer = startCallTimer({ deadlineMs, idleMs, getSetupMs: dial?.getSetupMs }, () =>
       this.#failed(method, grpcStatus.deadlineExceeded, makeReason("timed-out")),
     );
     const either = AbortSignal.any([timer.signal, this.#closing.signal, ...(signal ? [signal] : [])]);
     const end = startActivity({
       kind: "request",
-      node: this.#options.dial?.node,
+      node: dial?.node,
       subject: this.endpoint + method,
     });
     let outcome = "done";
@@ -156,14 +156,16 @@ class Connection implements GrpcConnection {
   }
 
   async #connect(forget: () => void): Promise<Session> {
-    const deadline = timeoutSignal(this.#options.deadlineMs);
+    const timer = startDialTimer(this.#options.dial, this.#options.deadlineMs);
     try {
-      const signal = AbortSignal.any([deadline, this.#closing.signal]);
+      const signal = AbortSignal.any([timer.signal, this.#closing.signal]);
       const socket = await connectSocket(this.#target, signal, { dial: this.#options.dial });
       return startSession(socket, this.#target, forget);
     } catch (error) {
       forget();
-      throw error === deadline.reason ? timedOut(this.#target, error) : error;
+      throw error === timer.signal.reason ? timedOut(this.#target, error) : error;
+    } finally {
+      timer.stop();
     }
   }
 

@@ -237,7 +237,7 @@ export function openSshHost(options: OpenSshHostOptions): SshHost {
   const pool = createShellPool({ size: options.shells ?? 2, open, terminate, isFull });
   const streams = withRelay({
     name,
-    sh: (script) => host.sh(script),
+    sh: (...args) => host.sh(...args),
     forward: async (target, signal) => (await connection()).forwards.connect(target, signal),
     openShell: openRelayShell,
   });
@@ -268,6 +268,7 @@ export function openSshHost(options: OpenSshHostOptions): SshHost {
 
   return {
     ...host,
+    getSetupMs: streams.getSetupMs,
     logIn,
     readSetting: async (keyword) =>
       (

@@ -47,10 +47,12 @@ const graceMs = 1000;
  * Returns a `connect` that tries `forward`, and then a relay, which it starts on first use. If the host has no interpreter for the
  * relay, it rejects with the error of `forward`.
  */
-export function withRelay(options: RelayOptions): Pick<Host, "connect" | "close"> {
+export function withRelay(options: RelayOptions): Pick<Required<Host>, "connect" | "getSetupMs" | "close"> {
   /** The kinds of target for which forwarding is no longer tried. sshd logs every refusal. */
   const relayed = new Set<StreamTarget["kind"]>();
   let current: Promise<Relay | null> | null = null;
+  const setup = { endedMs: 0, startedAt: Infinity };
+  const getSetupMs = (): number => setup.endedMs + Math.max(0, performance.now() - setup.startedAt);
 
   async function getSession(): Promise<RelaySession | null> {
     const known = (current ??= start(null));
@@ -60,12 +62,16 @@ export function withRelay(options: RelayOptions): Pick<Host, "connect" | "close"
   }
 
   async function start(ended: Relay | null): Promise<Relay | null> {
+    setup.startedAt = performance.now();
     try {
       if (ended) await stopRelay(ended);
       return await startRelay(options);
     } catch (error) {
       current = null;
       throw error;
+    } finally {
+      setup.endedMs = getSetupMs();
+      setup.startedAt = Infinity;
     }
   }
 
@@ -89,7 +95,7 @@ export function withRelay(options: RelayOptions): Pick<Host, "connect" | "close"
     if (relay) await stopRelay(relay);
   }
 
-  return { connect, close };
+  return { connect, getSetupMs, close };
 }
 
 /** Returns null if the host has no interpreter. */
@@ -114,7 +120,7 @@ async function findInterpreter(sh: Host["sh"]): Promise<(typeof interpreters)[nu
     const imports = source.match(/^(use|import) .*\n/gm)?.join("") ?? "";
     return `${command} ${singleQuote(imports)} >/dev/null && echo ${index} && exit`;
   });
-  const { code, stdout } = await sh(attempts.join("\n"));
+  const { code, stdout } = await sh(attempts.join("\n"), { label: "find-interpreter" });
   return code === 0 ? interpreters[Number(Buffer.from(stdout).toString())] : undefined;
 }
 

@@ -42,5 +42,10 @@ export interface Host {
   readonly name: string;
   sh(script: string, options?: ShellOptions): Promise<ShellResult>;
   connect(target: StreamTarget, signal?: AbortSignal): Promise<Duplex>;
+  /**
+   * Returns the total time that `connect` has spent starting relays so far. That takes many round trips and has its own deadlines,
+   * so it must not count as a server's response time.
+   */
+  readonly getSetupMs?: () => number;
   close(): Promise<void>;
 }

@@ -6,10 +6,13 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { buffer, text } from "node:stream/consumers";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { dialThrough } from "../../../src/drivers/network/dial.ts";
+import { openGrpc } from "../../../src/drivers/network/grpc.ts";
 import { openSshHost } from "../../../src/drivers/ssh/open-ssh-host.ts";
 import type { StreamTarget } from "../../../src/drivers/system/host.ts";
 import { failureOf } from "../../support/failures.ts";
 import { freshFolder } from "../../support/fixtures.ts";
+import { framed, reply, startFakeServer } from "../../support/h2-server.ts";
 import { hideInterpreters } from "../../support/interpreters.ts";
 import { needs, programPath } from "../../support/prerequisites.ts";
 import { readProcFile } from "../../support/proc-file.ts";
@@ -146,6 +149,20 @@ describe("a host", needs("ssh-server", "perl"), () => {
       await expect.poll(() => read(target)).toBe("hello");
     },
   );
+
+  it("does not count the relay's start against the deadline of a call", async () => {
+    const perl = join(freshFolder(), "perl");
+    // It runs twice: as a trial, and as the relay.
+    writeFileSync(perl, `#!/bin/sh\nsleep 3; exec ${programPath("perl")} "$@"\n`, { mode: 0o755 });
+    const { host } = await startHost({ perl });
+    const server = await startFakeServer((call) => reply(call.stream, [framed(Buffer.from("hello"))]));
+    onTestFinished(() => server.close());
+    await host.sh(":");
+    const target = { kind: "plain", host: "127.0.0.1", port: server.port } as const;
+    const grpc = openGrpc(target, { deadlineMs: 5000, dial: dialThrough(host) });
+    onTestFinished(() => grpc.close());
+    expect(Buffer.from(await grpc.unary("/test.Service/Call", new Uint8Array())).toString()).toBe("hello");
+  });
 
   it("reports the refused forward if it has no interpreter", async () => {
     const { host, read } = await startHost({});

@@ -153,7 +153,10 @@ async function withTimeout<T>(
   const { signal, deadlineMs = getDeadlineMs("apiRequest"), ignoresRetryAfter } = options;
   const credentials = await untilAborted(transport.loadTlsAndCredentials(), signal);
   const late = new TimeoutError();
-  const timer = startCallTimer({ deadlineMs, idleMs: deadlineMs }, () => late);
+  const timer = startCallTimer(
+    { deadlineMs, idleMs: deadlineMs, getSetupMs: transport.getSetupMs },
+    () => late,
+  );
   const either = signal ? AbortSignal.any([timer.signal, signal]) : timer.signal;
   try {
     const attempt = {

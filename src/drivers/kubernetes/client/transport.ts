@@ -48,6 +48,7 @@ export interface ApiTransport {
   readonly server: string;
   /** The node through which the server is reached. */
   readonly node?: string | undefined;
+  readonly getSetupMs?: Dial["getSetupMs"];
   readonly target: { readonly kind: "tls" | "plain"; readonly host: string; readonly port: number };
   /** Loads the current TLS settings and credentials. @throws AppError `kubeconfig-unusable` */
   loadTlsAndCredentials(): Promise<TlsAndCredentials>;
@@ -122,6 +123,7 @@ export function openApiTransport(settings: ApiTransportSettings): ApiTransport {
   return {
     server: url.href.replace(/\/$/, ""),
     node: dial?.node,
+    getSetupMs: dial?.getSetupMs,
     target,
     loadTlsAndCredentials: loadCredentials,
     presented: () => presented,
