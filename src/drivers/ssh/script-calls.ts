@@ -63,7 +63,8 @@ export async function callScriptChain(
 
 function taskOf({ call, object, args = [], values, input, answerBytes, ahead, alike }: ScriptCall): Task {
   return {
-    label: `${call} ${object}`,
+    // The activity already names the node.
+    label: `${call} ${object.replace(/^file:[^:]*:/, "")}`,
     text: `${assign(values)}\n${[call, ...args.map(quote)].join(" ")}`,
     ...(input && { input }),
     ...(answerBytes !== undefined && { answerBytes }),
