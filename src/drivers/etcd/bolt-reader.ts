@@ -8,6 +8,7 @@ export type ReadRange = (offset: number, length: number) => Promise<Uint8Array |
 export interface BoltEntry {
   readonly key: Buffer;
   readonly value: Buffer;
+  readonly isBucket: boolean;
 }
 
 export interface BoltFile {
@@ -27,6 +28,8 @@ const elementBytes = 16;
 const bucketHeaderBytes = 16;
 const branchFlag = 0x01;
 const leafFlag = 0x02;
+/** A flag of a leaf's element. */
+const bucketFlag = 0x01;
 /** Stops a cycle in a damaged file. The tree of an 8 GiB database is far shallower. */
 const maxDepth = 16;
 /** etcd's requests are limited to a few MiB. */
@@ -65,12 +68,17 @@ export async function openBolt(read: ReadRange): Promise<BoltFile | null> {
       }
       const keyOffset = offset + element.readUInt32LE(4);
       const key = slice(page, keyOffset, element.readUInt32LE(8));
-      yield { key, value: slice(page, keyOffset + key.length, element.readUInt32LE(12)) };
+      const value = slice(page, keyOffset + key.length, element.readUInt32LE(12));
+      yield { key, value, isBucket: (element.readUInt32LE(0) & bucketFlag) !== 0 };
     }
   }
 
   const buckets = new Map<string, Buffer>();
-  for await (const { key, value } of walk(await readPage(rootPage), 0)) buckets.set(key.toString(), value);
+  for await (const { key, value, isBucket } of walk(await readPage(rootPage), 0)) {
+    // On a slow link, etcd may have reused the page as the root of all its keys, which would take minutes to read.
+    if (!isBucket) throw new BoltDamage("the root page does not list buckets");
+    buckets.set(key.toString(), value);
+  }
 
   return {
     async *entries(name) {

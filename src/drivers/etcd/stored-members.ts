@@ -7,7 +7,7 @@ import {
   objectOrEmpty,
   stringOrEmpty,
 } from "../../core/model/untrusted-json.ts";
-import { queryBolt, type ReadRange } from "./bolt-reader.ts";
+import { BoltDamage, queryBolt, type ReadRange } from "./bolt-reader.ts";
 
 /**
  * Returns the members listed in etcd's database file, ordered by URL. Returns null if the database cannot be read or lists no
@@ -16,17 +16,24 @@ import { queryBolt, type ReadRange } from "./bolt-reader.ts";
 export async function readStoredMembers(read: ReadRange): Promise<readonly StoredMember[] | null> {
   const members = await queryBolt(read, async (file) => {
     const removed = new Set<string>();
-    for await (const { key } of file.entries("members_removed")) removed.add(key.toString());
+    for await (const { key } of file.entries("members_removed")) removed.add(parseId(key));
     // Before etcd 3.5 a restored snapshot keeps the members of its origin next to the new ones, usually under the same URLs.
     const byUrl = new Map<string, StoredMember>();
     for await (const { key, value } of file.entries("members")) {
       const member = parseMember(value);
-      if (member !== null && !removed.has(key.toString())) byUrl.set(member.peerUrl, member);
+      if (!removed.has(parseId(key)) && member !== null) byUrl.set(member.peerUrl, member);
     }
     return [...byUrl.values()];
   });
   if (members === null || members.length === 0) return null;
   return members.toSorted((one, other) => one.peerUrl.localeCompare(other.peerUrl, "en", { numeric: true }));
+}
+
+/** @throws BoltDamage if etcd has reused the page for another bucket */
+function parseId(key: Buffer): string {
+  const id = key.toString();
+  if (!/^[\da-f]{1,16}$/.test(id)) throw new BoltDamage("a key is not a member ID");
+  return id;
 }
 
 function parseMember(value: Uint8Array): StoredMember | null {

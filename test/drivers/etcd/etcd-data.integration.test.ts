@@ -147,6 +147,28 @@ describe("a real API server", needs("api-server"), () => {
     expect(await listRegisteredNodes(login, new AbortController().signal)).toEqual(expected);
   });
 
+  it("has its etcd's members found in a few reads, whichever page has replaced the root meanwhile", async () => {
+    const pageBytes = 4096;
+    const file = readFileSync(databaseIn(server.etcdDataDir));
+    const members = await readStoredMembers(async (offset, length) => file.subarray(offset, offset + length));
+    expect(members).toHaveLength(1);
+    const branches = Array.from({ length: file.length / pageBytes }, (_, id) =>
+      Buffer.from(file.subarray(id * pageBytes, (id + 1) * pageBytes)),
+    ).filter((page) => page.readUInt16LE(8) === 1);
+    expect(branches).not.toEqual([]);
+    for (const page of branches) {
+      let reads = 0;
+      // The first read is that of the meta pages, which name the root.
+      const found = await readStoredMembers(async (offset, length) => {
+        if (++reads !== 2) return file.subarray(offset, offset + length);
+        page.writeBigUInt64LE(BigInt(offset / pageBytes));
+        return page;
+      });
+      expect(reads).toBeLessThan(25);
+      expect(found).toEqual(members);
+    }
+  });
+
   it("has a lease released only if its holder ran on that node and has not renewed it since the restart", async () => {
     const leases = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases";
     const spec = {
