@@ -79,10 +79,10 @@ describe("a webhook without pods that blocks their creation", () => {
 });
 
 describe("a mounted key pair without the name of the Service", () => {
-  it("raises no alarm while a pod is Ready", () => {
+  it("is not taken for the certificate of a Ready pod that could not be probed", () => {
     expect(
       summarize({ backends: [makeBackend([makePod(null)])], stored: [makeTlsSecret(misnamed)] }),
-    ).toEqual([]);
+    ).toEqual(["warning backend-not-checked"]);
   });
 
   it.each([makeLeaf(ca, { names: ["client"], usages: ["clientAuth"] }), ca])(
