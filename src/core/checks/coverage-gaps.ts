@@ -1,5 +1,6 @@
 // Derives what was not checked from the findings. Every verdict uses this list, so that none takes a failed read for health. Pure.
 import type { AnyFinding, Finding, FindingCode } from "../model/checks/finding.ts";
+import { hasReason } from "../model/reason.ts";
 
 /** A part of the target that could not be checked. */
 export interface CoverageGap {
@@ -37,10 +38,11 @@ const extents: { readonly [C in FindingCode]?: (finding: Finding<C>) => Extent }
   "in-cluster-not-checked": ({ params }) => ({ area: "api", items: params.items }),
   "backend-not-checked": ({ params }) => ({ area: "api", items: params.backends }),
   // Findings about pods raise no alert. If the nodes cannot be listed, no other failure of the API may be reported.
-  "sweep-incomplete": ({ params: { what, resource = what } }) => ({
+  "sweep-incomplete": ({ params: { what, resource = what, reason } }) => ({
     area: "api",
     items: [resource],
-    isOptional: what !== "ca-copies" && what !== "nodes",
+    // A named copy that does not exist cannot be outdated.
+    isOptional: what === "ca-copies" ? hasReason(reason, "not-found") : what !== "nodes",
   }),
 };
 
