@@ -107,7 +107,7 @@ function needsHealth(
 ): boolean {
   if (isOutage || hasRestartStep(steps, component) || hasFailedServer(facts, live)) return false;
   const busy = [...steps].flatMap(([node, { proof }]) => (proof.length > 0 ? node : []));
-  // A node without work does not hold up the others. An empty plan would claim that all is well.
+  // A node without work does not hold up the others. An empty plan would suggest that nothing is wrong.
   return busy.length === 0 || busy.includes(component.node);
 }
 
