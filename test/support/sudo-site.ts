@@ -26,6 +26,7 @@ export interface SudoSite {
 }
 
 const namespaces = ["--mount", "--net", "--pid", "--uts"];
+const waitForNoEcho = "while stty -aF $(cat ~ops/tty) | grep -qE '(^| )echo( |$)'; do sleep 0.02; done";
 const env = { PATH: "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", LANG: "C", TERM: "dumb" };
 
 export async function startSudoSite(sudo: "sudo" | "sudo-rs"): Promise<SudoSite> {
@@ -63,7 +64,13 @@ export async function startSudoSite(sudo: "sudo" | "sudo-rs"): Promise<SudoSite>
         "HOME=/home/ops",
         "SHELL=/bin/bash",
       ];
-      const child = enter(...asOps, "script", "-qec", `umask 077; cd ~/perennial; ${command}`, "/dev/null");
+      const child = enter(
+        ...asOps,
+        "script",
+        "-qec",
+        `umask 077; tty >~/tty; cd ~/perennial; ${command}`,
+        "/dev/null",
+      );
       const answers = [
         [/sudo password for the remote nodes: /, password],
         [/password for ops: |Password: |SSH password: /, opsPassword],
@@ -75,8 +82,11 @@ export async function startSudoSite(sudo: "sudo" | "sudo-rs"): Promise<SudoSite>
         unanswered += chunk.toString();
         const answer = answers.find(([prompt]) => prompt.test(unanswered))?.[1];
         if (answer === undefined) return;
+        const send = (): void => void child.stdin.write(`${answer}\r`);
+        // sudo-rs prints its prompt before it turns off the echo. All other prompts are answered at once.
+        if (unanswered.includes("[sudo: authenticate]")) enter("sh", "-c", waitForNoEcho).on("close", send);
+        else send();
         unanswered = "";
-        child.stdin.write(`${answer}\r`);
       });
       const { code, out } = await finished(child);
       return { code, out: out.replaceAll("\r", "") };
