@@ -120,6 +120,8 @@ create_root() {
   for name in $NODES $SPARE; do echo "$(host_address "$name") $name"; done >>"$root/etc/hosts"
 
   printf '%s\n' 'HostKey /etc/ssh/hostkey' 'PasswordAuthentication no' 'Subsystem sftp internal-sftp' >"$root/etc/ssh/sshd_config"
+  # Every scenario with several nodes uses both routes to a listener: a forward and a relay.
+  [ "$1" != m2 ] || echo 'DisableForwarding yes' >>"$root/etc/ssh/sshd_config"
   cp "$WORK/hostkey" "$root/etc/ssh/"
   cp "$WORK/key.pub" "$root/root/.ssh/authorized_keys"
   cp "$WORK/key" "$root/root/.ssh/id_ed25519"
