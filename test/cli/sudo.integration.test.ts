@@ -209,13 +209,11 @@ describe("the login under sudo", needs("sudo-site"), () => {
     await site.asRoot("touch /root/private/f");
     await site.type(repairCommand({ code: "move-aside", file: onM2("/root/private/f") }, "/"));
     expect(await site.asRoot("ls /root/private")).toBe("f.damaged\n");
-    await site.asRoot("echo 'ops ALL=(ALL) NOPASSWD: ALL' >>/etc/sudoers");
-    onTestFinished(async () => void (await site.asRoot("sed -i /NOPASSWD/d /etc/sudoers")));
     const commands = [
       "crictl -u > /root/private/id && cat /root/private/* | grep -x 0",
       'test "$(crictl -u)" = 0',
       "crictl -u | grep -x 0",
-      copyWithSudo([key], "/root/private").replace("OTHER", "192.0.2.12"),
+      copyWithSudo([key], "/root/private").replaceAll("OTHER", "192.0.2.12"),
       repairCommand(
         {
           code: "copy",
@@ -226,10 +224,24 @@ describe("the login under sudo", needs("sudo-site"), () => {
         },
         "/",
       ),
+      repairCommand(
+        {
+          code: "extract-ca",
+          from: onM2("/etc/kubernetes/admin.conf"),
+          file: onM2("/root/private/id"),
+          exists: true,
+        },
+        "/",
+      ),
+      "cmp /etc/kubernetes/pki/ca.crt /root/private/id",
       `cmp ${key} /root/private/copy`,
       `cmp ${key} /root/private${key}`,
     ];
     const { code, out } = await site.type(commands.map(asRoot).join(" && "));
     expect(code, out).toBe(0);
+    expect(out).not.toContain("PRIVATE KEY");
+    const missing = copyWithSudo([key, "/missing"], "/root/private").replaceAll("OTHER", "192.0.2.12");
+    expect((await site.type(asRoot(missing))).code).toBe(1);
+    expect(await site.asRoot("ls -A ~ops")).not.toContain(".perennial");
   });
 });

@@ -3,7 +3,7 @@ import type { FileRepair, NodeFile } from "../../core/model/checks/next-step.ts"
 import { belowRoot } from "../below-root.ts";
 import { shellQuote } from "../shell.ts";
 import { asSshUser } from "../sudo.ts";
-import { withoutLoginOutput } from "./copy-from-node.ts";
+import { installWithSudo, readWithSudo, type OverSsh } from "./copy-from-node.ts";
 import { moveAsideCommand, replaceDirectoryCommand } from "./files.ts";
 
 /**
@@ -13,20 +13,19 @@ import { moveAsideCommand, replaceDirectoryCommand } from "./files.ts";
 export function repairCommand(repair: FileRepair, root: string): string {
   const onNode = (file: NodeFile, build: (path: string) => string): string => commandOn(file, root, build);
   if (!("from" in repair))
-    return onNode(
-      withTerminal(repair.file),
-      repair.code === "move-aside" ? moveAsideCommand : replaceDirectoryCommand,
-    );
+    return onNode(repair.file, repair.code === "move-aside" ? moveAsideCommand : replaceDirectoryCommand);
   const { file, from, exists } = repair;
   const aside = exists ? `${onNode(file, moveAsideCommand)} && ` : "";
   if (repair.code === "copy" && !isRemote(file) && !isRemote(from))
     return `${aside}cp -p ${shellQuote(localPath(from, root))} ${shellQuote(localPath(file, root))}`;
   const mode = repair.code === "copy" && repair.isPrivate ? "600" : "644";
   const print = (path: string): string => readers[repair.code](shellQuote(path));
-  const read = usesSudo(from)
-    ? withoutLoginOutput(print(from.path), (command) => onNode(from, () => command))
-    : onNode(from, print);
-  return `${aside}${read} | ${onNode(file, (path) => `install -m ${mode} /dev/stdin ${shellQuote(path)}`)}`;
+  const [source, target] = [findSudoLogin(from), findSudoLogin(file)];
+  const read = source ? readWithSudo(print(from.path), source) : onNode(from, print);
+  const write = target
+    ? installWithSudo(file.path, mode, target)
+    : onNode(file, (path) => `install -m ${mode} /dev/stdin ${shellQuote(path)}`);
+  return `${aside}${read} | ${write}`;
 }
 
 /** For each kind of repair, the command that prints the repaired content from the source file at `path`. */
@@ -40,15 +39,14 @@ function isRemote({ access }: NodeFile): boolean {
   return access !== undefined && "ssh" in access;
 }
 
-function usesSudo({ access }: NodeFile): boolean {
-  return access !== undefined && "ssh" in access && access.sudo;
+/** Returns the way to the file's node if the login there needs sudo, and null otherwise. */
+function findSudoLogin({ access }: NodeFile): OverSsh | null {
+  if (access === undefined || !("ssh" in access) || !access.sudo) return null;
+  return (flag, command) => sshCommand([flag, ...access.ssh, command], access.localUser);
 }
 
-/** Lets sudo on the node prompt for a password. A terminal cannot carry a file's content. */
-function withTerminal(file: NodeFile): NodeFile {
-  const { access } = file;
-  if (access === undefined || !("ssh" in access) || !access.sudo) return file;
-  return { ...file, access: { ...access, ssh: ["-t", ...access.ssh] } };
+function sshCommand(words: readonly string[], localUser: string | undefined): string {
+  return asSshUser(["ssh", ...words].map(shellQuote).join(" "), localUser);
 }
 
 function localPath({ path, access }: NodeFile, root: string): string {
@@ -59,6 +57,8 @@ function commandOn(file: NodeFile, root: string, build: (path: string) => string
   const { access } = file;
   if (access === undefined || !("ssh" in access)) return build(localPath(file, root));
   const command = build(file.path);
-  const words = ["ssh", ...access.ssh, access.sudo ? `sudo sh -c ${shellQuote(command)}` : command];
-  return asSshUser(words.map(shellQuote).join(" "), access.localUser);
+  const words = access.sudo
+    ? ["-t", ...access.ssh, `sudo sh -c ${shellQuote(command)}`]
+    : [...access.ssh, command];
+  return sshCommand(words, access.localUser);
 }
