@@ -216,6 +216,20 @@ describe.each(["verify", "check --kubeconfig"] as const)("%s", (name) => {
   });
 });
 
+it.each([
+  ["/etc/kubernetes/manifests/proxy.yaml", "object-unreadable", 3],
+  ["/etc/kubernetes/manifests", "object-unreadable", 3],
+  ["/etc/kubernetes/addons", "directory-not-searched", 0],
+])("names %s once if it is unreadable", async (path, code, exitCode) => {
+  const cluster = await startCluster(null);
+  cluster.reads.findFault = (read) => (read === `file ${path}` ? "denied" : null);
+  expect(await queries.check(cluster)).toMatchObject({
+    exitCode,
+    text: expect.stringContaining(`Not checked: ${path}`),
+    json: { coverage: { gaps: [{ code, items: [path] }] } },
+  });
+});
+
 it("still advises the renewal of expired certificates if the processes hang", async () => {
   const cluster = await startCluster("expired files");
   cluster.reads.findFault = (read) => (/^(?:listener|health|etcd)/.test(read) ? "slow" : null);

@@ -1,6 +1,6 @@
 // A running control plane in which any read can be made to fail. The files are a real tree, the API and a webhook are servers on
 // loopback, and the processes, listeners and etcd are in memory.
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { connect } from "node:net";
 import { join } from "node:path";
@@ -58,6 +58,7 @@ export interface FailingCluster {
 export async function startCluster(problem: Problem | null, settings = ""): Promise<FailingCluster> {
   const reads = new Reads();
   const root = await controlPlane(problem === "expired files" ? { issuedAt: today - 400 * day } : {});
+  addOptionalFiles(root);
   const api = await createApi(reads, problem);
   const stored = {
     cert: readFileSync(pki(root, "apiserver.crt")),
@@ -97,6 +98,15 @@ export async function startCluster(problem: Problem | null, settings = ""): Prom
       skippedNodes: { because: "not-a-node" },
     },
   };
+}
+
+/** Adds a static pod and directories that only a search finds. */
+function addOptionalFiles(root: string): void {
+  for (const path of ["etc/kubernetes/manifests/backup", "etc/kubernetes/addons", "etc/cron.d"])
+    mkdirSync(join(root, path), { recursive: true });
+  const spec = { containers: [{ name: "proxy", image: "proxy", command: ["proxy"] }] };
+  const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "proxy" }, spec };
+  writeFileSync(join(root, "etc/kubernetes/manifests/proxy.yaml"), JSON.stringify(pod));
 }
 
 function withFailingFiles(place: Place, reads: Reads): Place {

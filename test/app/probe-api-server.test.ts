@@ -4,6 +4,8 @@ import { afterEach, describe, expect, it } from "vitest";
 import { checkResult, withNextStep } from "../../src/app/queries/check/check-result.ts";
 import { probeApiServer } from "../../src/app/snapshot/probes/probe-api-server.ts";
 import { withSnapshot } from "../../src/app/snapshot/read-snapshot.ts";
+import type { NodeKnowledge } from "../../src/core/checks/diagnose/knowledge.ts";
+import { diagnoseApiOutage } from "../../src/core/checks/diagnose/outage-draft.ts";
 import { type ApiProbes, describeOutage, mayExplainOutage } from "../../src/core/checks/nodes/api-outage.ts";
 import type { ApiOutage } from "../../src/core/model/checks/outage.ts";
 import type { ServedFacts } from "../../src/core/model/cluster/live.ts";
@@ -21,10 +23,11 @@ import {
   servedWith,
   today,
 } from "../support/control-plane.ts";
+import { setDeadlines } from "../support/deadlines.ts";
 import { valid, years } from "../support/machine-time.ts";
 import { issuePem, k3sTls, treeOf } from "../support/owned-node.ts";
 import { nodeSession } from "../support/sessions.ts";
-import { closeServers, https, servingPair } from "../support/tls-server.ts";
+import { closeServers, https, servingPair, silent } from "../support/tls-server.ts";
 
 afterEach(closeServers);
 
@@ -63,6 +66,13 @@ describe("the API server of k3s", () => {
     });
   });
 
+  it("has unknown health if it does not respond in time", async () => {
+    setDeadlines({ probe: 200 });
+    const outage = await probeK3s((await silent()).port);
+    expect(outage).toMatchObject({ state: "unknown" });
+    expect(diagnoseApiOutage({ outage } as NodeKnowledge)).toMatchObject([{ certainty: "possible" }]);
+  });
+
   it("is reported if it presents an expired certificate that is in no file", async () => {
     const port = await listen({ notBefore: today - 9 * day, notAfter: today - day });
     expect(await probeK3s(port)).toMatchObject({ state: "expired", mayUseOldCertificate: true });
@@ -78,7 +88,14 @@ describe("an outage on a kubeadm node", () => {
     const served = servedWith(certificateIn(pki(root, "apiserver.crt")));
     const endpoint = { scheme: "https", host: "192.0.2.11", port: 6443, serverName: null } as const;
     const classify = (probes: Partial<ApiProbes>) => {
-      const usual = { endpoint, served: unreachable, etcd: served, isKubeletDown: false, startedAt: null };
+      const usual = {
+        endpoint,
+        served: unreachable,
+        health: unreachable,
+        etcd: served,
+        isKubeletDown: false,
+        startedAt: null,
+      };
       const { state, failing, mayUseOldCertificate } = describeOutage(facts, { ...usual, ...probes });
       return [state, failing, mayUseOldCertificate];
     };
@@ -90,6 +107,11 @@ describe("an outage on a kubeadm node", () => {
       false,
     ]);
     expect(classify({ served, startedAt: today - 100 * day })).toEqual(["unready", "kube-apiserver", true]);
+
+    const slow = { state: "unknown", reason: foreignText("ETIMEDOUT"), isSilent: true } as const;
+    expect(classify({ served, health: slow })).toEqual(["unknown", "kube-apiserver", false]);
+    expect(classify({ served: slow, health: slow, etcd: slow })).toEqual(["unknown", "etcd", false]);
+    expect(classify({ served: slow, health: slow, etcd: unreachable })).toEqual(["down", "etcd", false]);
   });
 
   it("decides the next step, also while certificates are due", async () => {

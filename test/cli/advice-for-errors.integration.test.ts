@@ -360,6 +360,7 @@ const runScenes: Scenes = {
     ask: renewal,
     heals: true,
   }),
+  "error locked: perennial runs follow": async (root) => ({ ...(await running(root)), ask: renewal }),
   "error lock-lost: perennial runs list, perennial check": (root) => ({
     ask: withInjectedFailure(renewing(root), "run.between-pair", () =>
       spawnCli(["resume", "--break-lock", "--root", root]),
@@ -391,6 +392,7 @@ const runScenes: Scenes = {
     ...(await interruptRun(root)),
     ask: checking,
   }),
+  "finding run-locked: perennial runs follow": running,
   "finding run-locked: ps, perennial check": (root) => hanging(root, false),
   "finding run-locked: perennial resume": silent,
   "finding run-locked: perennial rollback": silent,
@@ -426,6 +428,8 @@ async function overwritten(root: string, isUndone: boolean): Promise<Scene> {
 /** A run that hangs, and is killed or continues after ps has listed it. */
 async function hanging(root: string, isKilled: boolean): Promise<Scene> {
   const held = await heldAt(root, "run.between-pair", ...renewal);
+  // Like a run of the daemon, this one has no output to follow.
+  rmSync(join(root, "var/lib/perennial/output"), { recursive: true });
   let isHeld = true;
   const end = async (): Promise<void> => {
     if (isHeld && isKilled) held.signal("SIGKILL");
@@ -440,6 +444,21 @@ async function hanging(root: string, isKilled: boolean): Promise<Scene> {
     return result;
   };
   return { ask: checking, shell, shows: String(held.pid) };
+}
+
+/** Starts a run that continues when the advised command is typed. */
+async function running(root: string): Promise<Scene> {
+  const held = await heldAt(root, "run.between-pair", ...renewal);
+  let isHeld = true;
+  const release = (): void => {
+    if (isHeld) held.letGo();
+    isHeld = false;
+  };
+  onTestFinished(async () => {
+    release();
+    await held.ended;
+  });
+  return { ask: checking, shell: localShell({ onOut: release }), shows: "Done: " };
 }
 
 /** An external CA returns a wrong certificate first, and then the one that the advice describes. */

@@ -52,8 +52,9 @@ describe.concurrent("a second operator", () => {
         expect(second.err).toContain(String(first.pid));
         expect(second.err).toContain("renew");
         expect(second.err).toMatch(/\d{2}:\d{2}/);
-        expect(second.err).toMatch(catalogPattern(en.actions["await-holder"]));
-        expect(second.err).toContain(`ps -fp ${first.pid}`);
+        expect(second.err.split("\n").at(-2)).toBe(
+          `hint: ${en.actions["follow-holder"]}: perennial runs follow --root ${root}`,
+        );
         expect(second.err).toContain(
           `hint: ${en.actions["kill-and-resume"]}: perennial resume --root ${root}\nhint: ${en.actions["break-live-lock"]({ option: "--break-lock" })}\n`,
         );
@@ -73,6 +74,9 @@ describe.concurrent("a second operator", () => {
     const second = await on(root, "renew", "etcd-peer", "--yes", "--state-dir", join(freshFolder(), "state"));
     expect(second).toMatchObject({ code: 5 });
     expect(second.err).toContain(`(pid ${first.pid})`);
+    // `runs follow` would not find the output in that directory.
+    expect(second.err).toMatch(catalogPattern(en.actions["await-holder"]));
+    expect(second.err).toContain(`ps -fp ${first.pid}`);
     first.letGo();
     expect(await first.ended).toMatchObject({ code: 0, err: "" });
   });

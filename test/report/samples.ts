@@ -107,6 +107,7 @@ export function findingSamples(text: string) {
     "credential-without-certificate": { path: text, kind: text },
     "renewed-elsewhere": { owner },
     "named-unread": { process: text, path: text, source: text, field: text, reason: foreignText(text) },
+    "directory-not-searched": { path: text, reason: foreignText(text) },
     "process-unclear": { process: text, path: text, reason: foreignText(text) },
     "manifest-missing": { component: text, path: text, neededBy: text, found: text },
     "manifest-copied": { path: text, original: text },

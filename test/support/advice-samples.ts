@@ -38,6 +38,7 @@ const errorBranches: { readonly [C in ErrorCode]?: readonly Partial<ErrorParams[
   "gate-refused": [{ objections: [{ code: "member-unreachable", node: "x", reason: foreignText("x") }] }],
   "job-not-started": [{ image: "" }],
   "listen-failed": [{ cause: "EADDRINUSE" }],
+  locked: [{ canFollow: true }],
   "not-a-node": [{ cause: "x" }],
   "not-now": [{ why: "nothing-due" }],
   "outside-window": [{ run: "x" }],

@@ -13,6 +13,7 @@ import { referenceTo, type ResolvedProfile } from "../../core/profile/resolve.ts
 import type { discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
 import { expectedByPatterns, expectedReads } from "../../drivers/discovery/expected-reads.ts";
 import type { FoundOwner } from "../../drivers/discovery/files/owned.ts";
+import { withUnlistedDirectories } from "../../drivers/discovery/files/unlisted-directories.ts";
 import { applyLayout } from "../../drivers/discovery/layout.ts";
 import {
   discoverNodeName,
@@ -136,7 +137,7 @@ async function inventoryOf(
     const { discoverObjects } = await import("../../drivers/discovery/objects.ts");
     return discoverObjects(view, profile, params);
   }
-  const found = await discoverNode(view, profile, params, paths);
+  const found = await withUnlistedDirectories(view, (own) => discoverNode(own, profile, params, paths));
   if (profile.declared === undefined) return found;
   const { addDeclaredConsumers } = await import("../../drivers/discovery/processes/declared-consumers.ts");
   return addDeclaredConsumers({ view, profile, params }, found);
@@ -174,7 +175,7 @@ async function nameOfOwned(view: NodeView, local: ReadableNode): Promise<string>
 
 async function observedOwned(view: CachingView, { profile, digest }: FoundOwner, at: number): Promise<Facts> {
   const { discoverOwned } = await import("../../drivers/discovery/files/owned.ts");
-  const found = await discoverOwned(view, profile);
+  const found = await withUnlistedDirectories(view, (own) => discoverOwned(own, profile));
   return factsOf(view, { cluster: "local", profile: { id: profile.id, digest }, nodes: [found] }, at);
 }
 

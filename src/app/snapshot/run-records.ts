@@ -15,6 +15,8 @@ import type { Place } from "../target/place.ts";
 export interface HeldLock {
   readonly record: LockRecord;
   readonly life: ProcessLiveness;
+  /** Set if the holder runs on this machine, and `runs follow` prints its output. */
+  readonly canFollow?: true;
 }
 
 export interface CachedRunRecords {

@@ -8,6 +8,7 @@ import { checkHolderLocally } from "../../drivers/system/processes.ts";
 import { systemClock } from "../../drivers/system/system-ports.ts";
 import { hasTouchedNothing, isOpen } from "../../engine/journal/derive-run.ts";
 import { stateSubdirectory, readRunDetails, type ReadableState } from "../../engine/journal/runs.ts";
+import { canFollow } from "../target/command-logs.ts";
 import { formatReach } from "../target/format-reach.ts";
 import {
   type FoundRun,
@@ -72,14 +73,18 @@ export async function readRunStates(
 ): Promise<readonly RunGroupState[]> {
   const known = read.filter((each): each is NodeWithRuns => each.runs !== null);
   const own = await (target.kind === "cluster" ? ofCluster(target, known, main) : ofNode(target, read, main));
-  return Promise.all([own, ...known.flatMap((node) => otherRunGroups(target, node))].map(readGroup));
+  return Promise.all(
+    [own, ...known.flatMap((node) => otherRunGroups(target, node))].map((group) => readGroup(target, group)),
+  );
 }
 
 /** Returns the state of the cluster-wide runs whose journals were copied to a single node. */
 export async function readClusterRunStates(target: Target): Promise<readonly RunGroupState[]> {
   const place = singlePlace(target);
   const runs = await readRunRecords(place, null);
-  return runs === null ? [] : Promise.all(otherRunGroups(target, { place, name: "", runs }).map(readGroup));
+  return runs === null
+    ? []
+    : Promise.all(otherRunGroups(target, { place, name: "", runs }).map((group) => readGroup(target, group)));
 }
 
 function hasProof(steps: FoundRun["view"]["steps"]): boolean {
@@ -149,18 +154,19 @@ function hasTree({ places }: Target): boolean {
   return places.some(({ root }) => root !== "/");
 }
 
-async function readGroup(group: RunGroup): Promise<RunGroupState> {
+async function readGroup(target: Target, group: RunGroup): Promise<RunGroupState> {
   const { places, locks, own } = group;
   const { found, faults } = await surveyRuns(places);
   const open = findOpenRun(found);
   const lockFaults = locks.flatMap(({ place, lock }) =>
     isAppError(lock) ? [{ place, run: null, error: lock }] : [],
   );
+  const held = locks.flatMap(({ lock }) => (lock === null || isAppError(lock) ? [] : [lock]));
   const ended = new Set(found.filter(({ view }) => !isOpen(view)).map(({ run }) => run));
   return {
     own,
     open: open && (await readOpenRun(open, group)),
-    held: locks.flatMap(({ lock }) => (lock === null || isAppError(lock) ? [] : [lock])),
+    held: await Promise.all(held.map((lock) => markFollowable(target, lock))),
     faults: [...faults, ...lockFaults].map((fault) => ({
       ...fault,
       isEnded: fault.run !== null && ended.has(fault.run),
@@ -170,6 +176,12 @@ async function readGroup(group: RunGroup): Promise<RunGroupState> {
     ),
     now: systemClock.now(),
   };
+}
+
+async function markFollowable(target: Target, lock: HeldLock): Promise<HeldLock> {
+  return lock.life === "alive" && (await canFollow(target, lock.record.holder))
+    ? { ...lock, canFollow: true }
+    : lock;
 }
 
 async function readOpenRun(

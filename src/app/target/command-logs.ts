@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { isAppError, orError } from "../../core/model/errors.ts";
 import type { CommandLog, CommandLogWriter, OutputStream } from "../../core/model/run/command-log.ts";
+import type { Actor } from "../../core/model/run/run.ts";
 import { clusterStateSubdirectory } from "../../core/model/run/state-paths.ts";
 import { createCommandLog, listCommandLogs, readCommandLog } from "../../drivers/files/command-logs.ts";
 import { openStateDirectory } from "../../drivers/files/state-directory.ts";
@@ -49,6 +50,16 @@ export async function findCommandLog(target: Target): Promise<FoundCommandLog | 
     .toSorted((a, b) => b.start.at - a.start.at);
   if (logs.length === 0 && isAppError(results[0])) throw results[0];
   return logs.find(({ isRunning }) => isRunning) ?? logs[0] ?? null;
+}
+
+/** Checks whether `runs follow` would print the output of this process. The runs of the daemon and of other users have no log here. */
+export async function canFollow(
+  target: Target,
+  { host, pid }: Pick<Actor, "host" | "pid">,
+): Promise<boolean> {
+  const log = await orError(findCommandLog(target));
+  if (log === null || isAppError(log)) return false;
+  return log.isRunning && log.start.actor.host === host && log.start.actor.pid === pid;
 }
 
 async function listOtherDirectories(target: Target): Promise<readonly string[]> {

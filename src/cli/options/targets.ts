@@ -104,6 +104,11 @@ async function withTargetOf<T>(
     if (target.named && target.named.match !== "same") warnOfOtherCluster(target.named, io);
     setSuggestedFile(await chooseClusterFile(target));
     return await action(target);
+  } catch (error) {
+    if (!isAppError(error, "locked")) throw error;
+    const { canFollow } = await import("../../app/target/command-logs.ts");
+    if (!(await canFollow(target, error.params))) throw error;
+    throw new AppError("locked", { ...error.params, canFollow: true }, { cause: error.cause });
   } finally {
     await closeTarget(target);
   }

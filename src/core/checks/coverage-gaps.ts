@@ -24,6 +24,7 @@ const byConfiguration = (item: string): Extent => ({ ...onNode(item), isOptional
 const extents: { readonly [C in FindingCode]?: (finding: Finding<C>) => Extent } = {
   "node-unreachable": ({ node }) => onNode(node),
   "object-unreadable": ({ params }) => onNode(params.path),
+  "directory-not-searched": ({ params }) => onNode(params.path),
   "health-unknown": ({ name }) => onNode(name),
   "process-unseen": ({ params }) => onNode(params.consumer),
   "runs-unreadable": ({ name }) => onNode(name),

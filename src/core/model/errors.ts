@@ -177,6 +177,8 @@ export interface ErrorParams {
     readonly pid: number;
     readonly host: string;
     readonly alive: boolean;
+    /** Set if the holder runs on this machine, and `runs follow` prints its output. */
+    readonly canFollow?: true;
   };
   "lock-lost": { readonly path: string; readonly token: number; readonly found: number };
   "plan-stale": { readonly differences: readonly PlanDifference[] };

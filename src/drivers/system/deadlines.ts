@@ -25,6 +25,9 @@ const defaultsMs = {
   /** A connection or a statement. It is shorter than the 50 s for which InnoDB waits for a lock by default. */
   sql: 20_000,
   oidc: 15_000,
+  /** A credential plugin, while the operator types a password or follows a login URL. */
+  credentialPlugin: 300_000,
+  unattendedCredentialPlugin: 60_000,
 
   sshConnect: 10_000,
   /** The whole login, until the shell responds. */

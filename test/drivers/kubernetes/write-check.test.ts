@@ -119,6 +119,17 @@ describe("a write to the API", () => {
     expect(asked).toHaveLength(1);
   });
 
+  it.each([
+    [401, "unknown"],
+    [403, "unknown"],
+    [429, "unknown"],
+    [500, "bad"],
+  ])("classifies status %i as %s", async (status, state) => {
+    const { endpoint } = await serve({ POST: status, DELETE: 200 });
+    const request = { kubeconfig: kubeconfig(), user: "kubernetes-admin", endpoint, name: "a" };
+    expect(await openApiServer().writeFailure(request)).toMatchObject({ state });
+  });
+
   it("fails if the object cannot be deleted", async () => {
     const { endpoint } = await serve({ POST: 201, DELETE: 403 });
     expect(String(await write(endpoint))).toMatch(/^deleting an object is answered with 403: /);

@@ -66,6 +66,8 @@ declare module "../../../core/model/checks/finding.ts" {
       /** The time of the newest journal entry, or else the time at which the lock was taken. */
       readonly heardAt: number;
       readonly life: LockHolderState;
+      /** Set if the holder runs on this machine, and `runs follow` prints its output. */
+      readonly canFollow?: true;
     };
     /** The stored runs could not be read, so an interrupted run may be hidden. `node` is empty for the operator's machine. */
     "runs-unreadable": { readonly error: CodedError };
@@ -154,6 +156,7 @@ function openFinding(open: OpenRunState, held: HeldLock | null, now: number): An
       sinceAt,
       heardAt: lastActiveAt,
       life,
+      ...(held.canFollow && { canFollow: true }),
     },
   };
 }

@@ -2,7 +2,7 @@
 import type { Facts } from "../../../core/checks/facts.ts";
 import {
   describeOutage,
-  isFailing,
+  isBadOrSilent,
   findOwnedApiEndpoint,
   presentsExpired,
 } from "../../../core/checks/nodes/api-outage.ts";
@@ -32,20 +32,20 @@ export async function probeApiServer({
   // Use the results of the snapshot, so that a hanging server is not waited for twice.
   const known = live?.facts.processes.get("kube-apiserver");
   const [listener] = api.endpoints;
-  const [healthError, served] = await Promise.all([
+  const [health, served] = await Promise.all([
     known?.state === "running" ? known.healthFailure : probes.checkHealth(endpoint, path),
     live?.facts.served.get(listener?.id ?? "") ?? probes.served(listener?.endpoint ?? endpoint),
   ]);
-  if (!isFailing(healthError) && !presentsExpired(served, facts)) return null;
+  if (!isBadOrSilent(health) && !presentsExpired(served, facts)) return null;
   const member = inventory.etcd?.clients.find(({ scheme }) => scheme === "https");
   const [etcd, isKubeletDown] = await Promise.all([
     member === undefined ? null : probes.served(member),
     api.manifest !== null &&
       kubelet?.form === "http" &&
-      probes.checkHealth(kubelet.endpoint, kubelet.path).then(isFailing),
+      probes.checkHealth(kubelet.endpoint, kubelet.path).then((failure) => failure?.state === "bad"),
   ]);
   const startedAt = componentStarts().get("kube-apiserver") ?? null;
-  return describeOutage(facts, { endpoint, served, etcd, isKubeletDown, startedAt });
+  return describeOutage(facts, { endpoint, served, health, etcd, isKubeletDown, startedAt });
 }
 
 /**
@@ -56,6 +56,13 @@ async function probeReadOnlyDistribution(facts: Facts): Promise<ApiOutage | null
   const endpoint = findOwnedApiEndpoint(facts);
   if (endpoint === null) return null;
   const served = await openProbes().served(endpoint);
-  if (!isFailing(served) && !presentsExpired(served, facts)) return null;
-  return describeOutage(facts, { endpoint, served, etcd: null, isKubeletDown: false, startedAt: null });
+  if (!isBadOrSilent(served) && !presentsExpired(served, facts)) return null;
+  return describeOutage(facts, {
+    endpoint,
+    served,
+    health: null,
+    etcd: null,
+    isKubeletDown: false,
+    startedAt: null,
+  });
 }

@@ -96,9 +96,12 @@ function withoutConsequences(drafts: readonly DiagnosisDraft[]): readonly Diagno
   });
 }
 
-/** Checks whether any diagnosis has the certainty `confirmed` or `likely`. */
+/** Checks whether any diagnosis has the certainty `confirmed` or `likely`, or the API server did not respond. */
 export function needsAttention(diagnoses: readonly Diagnosis[]): boolean {
-  return diagnoses.some(({ certainty }) => certainty === "confirmed" || certainty === "likely");
+  return diagnoses.some(
+    ({ cause, certainty }) =>
+      certainty === "confirmed" || certainty === "likely" || cause === "api-server-down",
+  );
 }
 
 /** Returns the node whose next step is the most urgent, or undefined if no node has a problem. */

@@ -12,7 +12,8 @@ export function diagnoseApiOutage(node: NodeKnowledge): readonly DiagnosisDraft[
     { code: "api-outage", endpoint, state, mayUseOldCertificate },
     ...findLastError(failing, node),
   ];
-  return [{ cause: "api-server-down", certainty: "confirmed", subject: failing, evidence }];
+  const certainty = state === "unknown" ? "possible" : "confirmed";
+  return [{ cause: "api-server-down", certainty, subject: failing, evidence }];
 }
 
 /**

@@ -4,7 +4,7 @@ import type { AnyFinding } from "../../model/checks/finding.ts";
 import { formatBackend } from "../../model/cluster/in-cluster.ts";
 import { groupBy } from "../../model/group-by.ts";
 import type { UncheckedItem } from "../../model/plan/stage.ts";
-import type { Reason } from "../../model/reason.ts";
+import { hasReason, makeReason, type Reason } from "../../model/reason.ts";
 import { createFindingFactory } from "../finding-factory.ts";
 import { callersInScope, isVerified } from "./backend-state.ts";
 import type { BackendDiagnosis } from "./diagnosis.ts";
@@ -23,7 +23,10 @@ declare module "../../model/checks/finding.ts" {
 
 const maxBackends = 20;
 
-/** Returns one finding for each cause. It is a warning, because such a certificate may already have expired, unless `isAccepted`. */
+/**
+ * Returns one finding for each cause. It is a warning, because such a certificate may already have expired. It is a note if
+ * `isAccepted`, or if the backend is external, which no permission or retry would change.
+ */
 export function uncheckedBackendFindings(
   diagnoses: readonly BackendDiagnosis[],
   unchecked: readonly UncheckedItem[],
@@ -37,12 +40,16 @@ export function uncheckedBackendFindings(
   const groups = groupBy(unread, ({ isForbidden, reason }) => (isForbidden ? "" : String(reason)));
   return [...groups.values()].flatMap((group) =>
     group.slice(0, 1).map(({ reason, isForbidden = false }) =>
-      report("backend-not-checked", isAccepted ? "info" : "warning", {
-        backends: group.slice(0, maxBackends).map(({ backend }) => backend),
-        count: group.length,
-        reason,
-        isForbidden,
-      }),
+      report(
+        "backend-not-checked",
+        isAccepted || hasReason(reason, "backend-external") ? "info" : "warning",
+        {
+          backends: group.slice(0, maxBackends).map(({ backend }) => backend),
+          count: group.length,
+          reason,
+          isForbidden,
+        },
+      ),
     ),
   );
 }
@@ -56,12 +63,13 @@ function lacksEvidence(diagnosis: BackendDiagnosis): boolean {
   );
 }
 
-/** Returns the read that failed. There is none for a backend outside the cluster, or without a Ready pod. */
+/** Returns why the certificate was not read. A backend without a Ready pod serves none. */
 function findCause(
   { backend: { address, state, lacksPort, pods } }: BackendDiagnosis,
   unchecked: readonly UncheckedItem[],
 ): Pick<UncheckedItem, "reason" | "isForbidden"> | undefined {
-  if (address.kind === "url" || lacksPort === true) return undefined;
+  if (address.kind === "url" || state === "external") return { reason: makeReason("backend-external") };
+  if (lacksPort === true) return undefined;
   const findFailedRead = (resource: string): UncheckedItem | undefined =>
     unchecked.find(({ what }) => what === resource || what === `${resource}/${address.namespace}`);
   if (state === "unknown") return findFailedRead("services") ?? findFailedRead("pods");

@@ -3,12 +3,15 @@ import type { AnyFinding, FindingParams } from "../../model/checks/finding.ts";
 import type { ApiOutage } from "../../model/checks/outage.ts";
 import { type Endpoint, type ServedFacts, hostPort } from "../../model/cluster/live.ts";
 import { dayMs } from "../../model/duration.ts";
+import type { Failure } from "../../model/observation.ts";
 import { isExpired } from "../../model/pki/validity.ts";
 import type { Facts } from "../facts.ts";
 
 export interface ApiProbes {
   readonly endpoint: Endpoint;
   readonly served: ServedFacts;
+  /** The failure of the health check, or null if it passed or was not tried. */
+  readonly health: Failure | null;
   /** The result of probing etcd, or null if the node runs no member. */
   readonly etcd: ServedFacts | null;
   /** True if the API server is a static pod and no kubelet runs to start it. */
@@ -38,8 +41,8 @@ export function isEtcdFull({ detail }: FindingParams["etcd-unwell"]): boolean {
   return String(detail).startsWith("NOSPACE");
 }
 
-/** Checks whether a listener on this machine fails or hangs. A probe that was denied or interrupted shows neither. */
-export function isFailing(result: ServedFacts | null): boolean {
+/** Checks whether a listener on this machine fails or does not respond in time. A denied or interrupted probe shows neither. */
+export function isBadOrSilent(result: ServedFacts | null): boolean {
   return result?.state === "bad" || (result?.state === "unknown" && result.isSilent === true);
 }
 
@@ -47,14 +50,13 @@ export function presentsExpired(served: ServedFacts | null, { at }: Facts): bool
   return served?.state === "served" && isExpired(served, at);
 }
 
-/** Describes an API server that has failed its health check or presents an expired certificate. */
+/** Describes an API server that has not passed its health check or presents an expired certificate. */
 export function describeOutage(facts: Facts, probes: ApiProbes): ApiOutage {
   const { endpoint, served, etcd } = probes;
-  const running = presentsExpired(served, facts) ? "expired" : "unready";
   return {
     node: facts.inventory.nodes[0]?.node ?? "",
     endpoint: hostPort(endpoint),
-    state: isFailing(served) ? "down" : running,
+    state: findState(facts, probes),
     failing: findFailing(facts, probes),
     mayUseOldCertificate:
       [served, etcd].some((one) => presentsExpired(one, facts)) ||
@@ -62,9 +64,18 @@ export function describeOutage(facts: Facts, probes: ApiProbes): ApiOutage {
   };
 }
 
+function findState(facts: Facts, { served, health, etcd }: ApiProbes): ApiOutage["state"] {
+  if (served.state === "bad") return "down";
+  if (presentsExpired(served, facts)) return "expired";
+  if (health?.state === "bad") return "unready";
+  // Only a failure of etcd shows that a timeout is more than a slow node.
+  if (etcd?.state !== "bad" && !presentsExpired(etcd, facts)) return "unknown";
+  return served.state === "served" ? "unready" : "down";
+}
+
 function findFailing({ inventory }: Facts, { served, etcd, isKubeletDown }: ApiProbes): string {
   if (isKubeletDown && served.state !== "served") return "kubelet";
-  if (isFailing(etcd)) return "etcd";
+  if (isBadOrSilent(etcd)) return "etcd";
   const { owner, processes = [] } = inventory.nodes[0] ?? {};
   const hasOwnProcess = processes.some(({ component }) => component === "kube-apiserver");
   return hasOwnProcess ? "kube-apiserver" : (owner?.unit ?? "kube-apiserver");

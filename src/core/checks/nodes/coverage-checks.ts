@@ -24,6 +24,7 @@ declare module "../../model/checks/finding.ts" {
       readonly reason: Reason;
       readonly isHidden?: true;
     };
+    "directory-not-searched": { readonly path: string; readonly reason: Reason };
     /** The unit's command line cannot be determined from its files. */
     "process-unclear": { readonly process: string; readonly path: string; readonly reason: Reason };
     /** `found` is the path of a matching manifest; null if there is none in the usual locations. */
@@ -56,6 +57,7 @@ export function checkCoverage(
   return [
     ...ownerOf(node),
     ...unreadableReferences(node),
+    ...unlistedDirectoryFindings(node),
     ...manifests(node),
     ...otherStaticPodFindings(node, { facts, withinMs }),
     ...[...facts.slots.values()]
@@ -96,6 +98,14 @@ function unreadableReferences(place: NodeInventory): readonly AnyFinding[] {
           reason,
           ...(isHidden === true ? { isHidden } : {}),
         });
+  });
+}
+
+/** These are only notes, because the files that the control plane needs are read by their paths. */
+function unlistedDirectoryFindings({ node, unlistedDirectories = [] }: NodeInventory): readonly AnyFinding[] {
+  return unlistedDirectories.map(({ path, reason }) => {
+    const report = createFindingFactory(subject(node, path), fileAddress(node, path));
+    return report("directory-not-searched", "info", { path, reason });
   });
 }
 

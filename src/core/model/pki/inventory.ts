@@ -268,6 +268,8 @@ export interface NodeInventory extends Capabilities {
   readonly missingManifests?: readonly MissingManifest[];
   /** Files in the manifest directory that define the same pod again. The kubelet may run either. */
   readonly copiedManifests?: readonly { readonly path: string; readonly original: string }[];
+  /** Directories that could not be searched for further certificates and processes. */
+  readonly unlistedDirectories?: readonly { readonly path: string; readonly reason: Reason }[];
   /** Locations with copies of the node's certificates that this tool cannot update. */
   readonly elsewhere?: readonly string[];
   /** Fields of JSON files that are changed when a CA of the node is renewed. */

@@ -41,7 +41,8 @@ export async function discoverOwned(view: NodeView, baseProfile: OwnedProfile): 
   const notes: DiscoveryNote[] = [];
   const discovery = { view, params: {}, profile, notes };
   const seen = await listCandidatePaths(discovery);
-  const pods = await readStaticPodsIn(view, profile.manifests ?? []);
+  const { pods, notes: unread } = await readStaticPodsIn(view, profile.manifests ?? []);
+  notes.push(...unread);
   const processes = await discoverAllProcesses(view, {
     pods,
     kubelet: null,

@@ -7,7 +7,7 @@ import { toReasonWithLine } from "../../../core/model/error-reason.ts";
 import { attempt, isAppError } from "../../../core/model/errors.ts";
 import { hasInvalidUtf8 } from "../../../core/model/file-name-encoding.ts";
 import type { DiscoveryNote } from "../../../core/model/pki/inventory.ts";
-import { type Reason, makeReason } from "../../../core/model/reason.ts";
+import { type Reason, hasReason, makeReason } from "../../../core/model/reason.ts";
 import type { Profile } from "../../../core/profile/profile.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 import {
@@ -33,7 +33,7 @@ export async function readPods(
   const directories = (profile.pods ?? []).map((directory) =>
     expandPathTemplate({ profile, params }, directory),
   );
-  const others = await siblingPods(view, manifests, directories);
+  const { pods: others, notes: unread } = await siblingPods(view, manifests, directories);
   if (profile.processes === "units") {
     const { discoverComponentUnits } = await import("./started-units.ts");
     for (const [name, started] of await discoverComponentUnits(view)) pods.set(name, started);
@@ -76,6 +76,8 @@ export async function readPods(
   // Unreadable manifests already show that their directory was not checked.
   if (profile.place === undefined && !notes.some(({ code }) => code === "manifest-unreadable"))
     notes.push(...(await noteUnlistedDirectories(view, manifests)));
+  // The other workloads in the namespace of a hosted control plane are not part of it.
+  if (profile.place === undefined) notes.push(...unread);
   return { pods, ...classifyOthers(others, pods, profile), notes };
 }
 
@@ -147,11 +149,17 @@ export function isComponentPod(pod: StaticPod, component: string, manifest: stri
   );
 }
 
+interface StaticPods {
+  readonly pods: ProcessDefinition[];
+  /** The files that may be manifests and could not be read. */
+  readonly notes: readonly DiscoveryNote[];
+}
+
 function siblingPods(
   view: NodeView,
   manifests: readonly string[],
   more: readonly string[],
-): Promise<ProcessDefinition[]> {
+): Promise<StaticPods> {
   const directories = [...new Set([...manifests.map((manifest) => posix.dirname(manifest)), ...more])];
   return readStaticPodsIn(view, directories, (path) => !manifests.includes(path) && !hasInvalidUtf8(path));
 }
@@ -164,20 +172,29 @@ export async function readStaticPodsIn(
   view: NodeView,
   directories: readonly string[],
   isWanted: (path: string) => boolean = () => true,
-): Promise<ProcessDefinition[]> {
+): Promise<StaticPods> {
   const found: ProcessDefinition[] = [];
+  const notes: DiscoveryNote[] = [];
   for (const directory of directories) {
     const names = await listDirectoryOrEmpty(view, directory);
     const paths = names.filter((name) => !name.startsWith(".")).map((name) => `${directory}/${name}`);
     for (const manifest of paths.filter(isWanted)) {
       const reading = await view.read(manifest);
+      if (reading.state === "unreadable" && mayHideManifest(reading.reason))
+        notes.push({ code: "manifest-unreadable", address: reading.address, detail: reading.reason });
       if (reading.state !== "present") continue;
       // The kubelet skips files that are not pods.
       const pod = attempt(() => parseManifest(reading.bytes));
       if (!isAppError(pod)) found.push({ pod, manifest });
     }
   }
-  return found;
+  return { pods: found, notes };
+}
+
+/** Returns false for a subdirectory or a large archive, which are usually backups, and for a file that `collect` omits. */
+function mayHideManifest(reason: Reason): boolean {
+  const harmless = ["not-regular-file", "size-limit-exceeded", "not-collected"] as const;
+  return !harmless.some((code) => hasReason(reason, code));
 }
 
 /**

@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { type Reason, foreignText, isEmptyReason, makeReason, noReason } from "../../../core/model/reason.ts";
+import { getDeadlineMs } from "../../system/deadlines.ts";
 import type { Environment } from "./kube-source.ts";
 import type { Operator } from "./session.ts";
 
@@ -18,14 +19,11 @@ export interface PluginProcess {
 /** `failure` is an error code, such as `ENOENT`, or the last line of standard error. */
 export type PluginResult = { readonly output: Buffer } | { readonly failure: Reason };
 
-const unattendedTimeoutMs = 60_000;
-/** Without a terminal, the operator can still follow a login URL. A cron job must not wait forever. */
-const scriptTimeoutMs = 300_000;
 const maxOutputBytes = 2 ** 20;
 const maxErrorLength = 4096;
 const drainMs = 1000;
 
-/** Runs the plugin and returns its standard output. On a terminal there is no timeout, as in kubectl. */
+/** Runs the plugin and returns its standard output. Unlike in kubectl, it has a deadline on a terminal too. */
 export async function runPluginProcess({
   program,
   args,
@@ -34,18 +32,15 @@ export async function runPluginProcess({
   operator,
 }: PluginProcess): Promise<PluginResult> {
   const hasTerminal = operator?.isInteractive() === true;
-  const returnTerminal = hasTerminal ? operator.lendTerminal() : null;
+  const timeoutMs = getDeadlineMs(operator ? "credentialPlugin" : "unattendedCredentialPlugin");
+  const returnTerminal = hasTerminal ? operator.lendTerminal(program, timeoutMs) : null;
   try {
     const child = spawn(program, args, {
       env,
       stdio: [readsInput ? "inherit" : "ignore", "pipe", hasTerminal ? "inherit" : "pipe"],
     });
     await once(child, "spawn");
-    return await supervise(
-      child,
-      operator,
-      hasTerminal ? null : operator ? scriptTimeoutMs : unattendedTimeoutMs,
-    );
+    return await supervise(child, operator, timeoutMs);
   } catch (error) {
     // The message of an invalid argument quotes it, and it may be a secret.
     if (error instanceof Error && "code" in error) return { failure: foreignText(String(error.code)) };
@@ -58,7 +53,7 @@ export async function runPluginProcess({
 async function supervise(
   child: ChildProcess,
   operator: Operator | null,
-  timeoutMs: number | null,
+  timeoutMs: number,
 ): Promise<PluginResult> {
   const { stdout, stderr } = child;
   const chunks: Buffer[] = [];
@@ -82,7 +77,7 @@ async function supervise(
   const signal = operator?.signal();
   const interrupt = (): void => stop(foreignText("EINTR"));
   signal?.addEventListener("abort", interrupt);
-  const timer = timeoutMs === null ? undefined : setTimeout(stop, timeoutMs, makeReason("timed-out"));
+  const timer = setTimeout(stop, timeoutMs, makeReason("timed-out"));
   try {
     // A browser that the plugin has started keeps standard error open, so the end of that stream is not awaited.
     await Promise.all([once(child, "exit"), stdout && once(stdout, "close")]);

@@ -11,7 +11,7 @@ export interface Operator {
   /** Shows text from the standard error of a credential plugin. */
   relay(text: string): void;
   /** Leaves the terminal to a credential plugin, until the returned function is called. */
-  lendTerminal(): () => void;
+  lendTerminal(program: string, timeoutMs: number): () => void;
   warn(warning: KubeconfigWarning): void;
 }
 

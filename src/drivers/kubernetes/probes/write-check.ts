@@ -11,6 +11,8 @@ import { classifyProbeError, describeRefusal, withProbe } from "./probe.ts";
 
 const namespace = "kube-system";
 const collection = `/api/v1/namespaces/${namespace}/configmaps`;
+/** A denied or throttled request does not show whether the API accepts the writes of other clients. */
+const inconclusiveStatuses: ReadonlySet<number> = new Set([401, 403, 429]);
 
 /** Returns why a write failed, or null. Implements `ApiServer.writeFailure`. */
 export async function checkWrite(
@@ -31,9 +33,8 @@ export async function checkWrite(
     });
   } catch (error) {
     if (!isAppError(error, "api-refused")) return classifyProbeError(error, deadline);
-    // The check is whether the administrator can write, so a denial is a result. Throttling is not.
     const reason = describeRefusal(operation, error.params);
-    return error.params.status === 429 ? unknown(reason) : bad(reason);
+    return inconclusiveStatuses.has(error.params.status) ? unknown(reason) : bad(reason);
   }
 }
 

@@ -7,7 +7,7 @@ import { remoteTool } from "../../tool-command.ts";
 import { type Action, note, onNode, run, shell, when } from "../action.ts";
 import { checkAgain, closeAndCheck, finishRun } from "../common/advice.ts";
 import { adviseCodedError } from "../errors/advice.ts";
-import { awaitHolder } from "../remedies/advice.ts";
+import { awaitHolder, followHolder } from "../remedies/advice.ts";
 import type { TopicAdvice } from "../subject.ts";
 
 /** Sets the machine on which to run `actions`: the one that started a cluster-wide run, or the node of a single-node run. */
@@ -49,6 +49,7 @@ export const openRunsAdvice = {
       ),
     ],
     "run-locked": ({ params, node, tool }) => {
+      if (params.canFollow) return [followHolder(tool)];
       if (params.life !== "silent") return [awaitHolder(params), checkAgain(tool)];
       const runTool = toolForRun(params, tool);
       // `--break-lock` is not needed on the node itself, where Perennial can detect that the lock holder has exited.

@@ -183,7 +183,12 @@ export function outageEn({ state, endpoint, mayUseOldCertificate }: Outage): str
   const cause = mayUseOldCertificate
     ? "the stored certificates are valid, but a running process may still use old ones"
     : "this node's certificates are not the cause";
-  const states = { down: "is down", unready: "is not ready", expired: "presents an expired certificate" };
+  const states = {
+    down: "is down",
+    unready: "is not ready",
+    expired: "presents an expired certificate",
+    unknown: "did not respond in time, so its health is unknown",
+  };
   return `The API server at ${endpoint} ${states[state]}; ${cause}`;
 }
 

@@ -53,7 +53,12 @@ export function outageZh({ state, endpoint, mayUseOldCertificate }: Outage): str
   const cause = mayUseOldCertificate
     ? "磁盘上的证书有效，但运行中的进程可能仍在使用旧证书"
     : "原因不在本节点的证书";
-  const states = { down: "已停止服务", unready: "未就绪", expired: "使用的证书已过期" };
+  const states = {
+    down: "已停止服务",
+    unready: "未就绪",
+    expired: "使用的证书已过期",
+    unknown: "未及时响应，健康状态未知",
+  };
   return `API 服务器 ${endpoint} ${states[state]}；${cause}`;
 }
 

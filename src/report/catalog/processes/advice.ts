@@ -115,5 +115,6 @@ export const processesAdvice = {
 } satisfies TopicAdvice;
 
 function adviseUnknownHealth(reason: Reason): Action {
+  if (hasReason(reason, "unexpected-response")) return note("resolve-rejected-probe");
   return note(hasReason(reason, "ssh-forwarding-disabled") ? "allow-forwarding" : "resolve-probe");
 }

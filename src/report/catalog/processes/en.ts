@@ -43,6 +43,8 @@ export const processesWords = {
         "A probe of a component was denied, timed out or was interrupted. The component may be healthy.",
       message: ({ params: p }) => `health unknown, because a probe has no result (${p.reason})`,
       actions: {
+        "resolve-rejected-probe":
+          "resolve the cause in the server's response, such as rejected credentials, a missing permission, an admission policy or throttling, then repeat the command",
         "resolve-probe":
           "check the connection to the node and its load, then repeat the command; if only this component does not respond, read its log",
       },

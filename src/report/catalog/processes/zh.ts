@@ -41,6 +41,8 @@ export const processesWords: Translation<typeof englishWords> = {
       meaning: "对组件的探测被拒绝、超时或中断。该组件可能是健康的。",
       message: ({ params: p }) => `探测没有结果（${p.reason}），健康状态未知`,
       actions: {
+        "resolve-rejected-probe":
+          "根据服务器的响应排除原因（例如凭据被拒绝、缺少权限、准入策略或限流），然后重新执行命令",
         "resolve-probe": "检查到该节点的连接及其负载，然后再次执行该命令；如果只有该组件无响应，请查看其日志",
       },
     },

@@ -440,6 +440,7 @@ export const reasons: ReasonWording = {
   "token-signer-certificate-missing": "it signs service-account tokens, and its certificate is missing",
   "expect-label-selector": "KEY=VALUE, KEY!=VALUE, KEY in (A,B), KEY, !KEY",
   "certificate-unparsable": "its certificate cannot be parsed",
+  "backend-external": "Perennial does not connect to a URL or to a Service without a selector",
   "pods-not-probed": "pods were not probed",
   "not-api-server": "the server is not a Kubernetes API server",
   "pod-port-missing": "the pod has no such port",

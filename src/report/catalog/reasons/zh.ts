@@ -427,6 +427,7 @@ export const reasons: ReasonWording = {
   "token-signer-certificate-missing": "它用于签发服务账号令牌，而其证书已丢失",
   "expect-label-selector": "KEY=VALUE、KEY!=VALUE、KEY in (A,B)、KEY、!KEY",
   "certificate-unparsable": "无法解析其证书",
+  "backend-external": "不探测 URL 或没有选择算符的服务",
   "pods-not-probed": "未探测 Pod",
   "not-api-server": "该服务器不是 Kubernetes API 服务器",
   "pod-port-missing": "Pod 没有该端口",

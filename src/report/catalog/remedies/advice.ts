@@ -34,6 +34,10 @@ export function awaitHolder({
   return onNode(host, run("await-holder", `ps -fp ${pid}`, { holder }));
 }
 
+export function followHolder(tool: Tool): Action {
+  return run("follow-holder", tool("runs follow"));
+}
+
 /** Returns the suggested action that restarts `workloads`, with a warning if a restart may lose data. */
 export function restartNamed(workloads: readonly Workload[], tool: Tool): Action {
   const options = workloads.map((one) => `${flags.restart} ${shellQuote(formatWorkload(one))}`);

@@ -8,6 +8,7 @@ export const remediesWords = {
       "to work on the local node or the nodes in the cluster file instead, run Perennial directly, without --kubeconfig and --context",
     "await-holder": (p: Texts<"holder">) =>
       `wait for the run that holds the lock to finish, or contact ${p.holder}; to see that run's process`,
+    "follow-holder": "the run is still in progress on this host; follow it until it ends",
     "keep-staged-files": "do not modify the temporary files (.perennial-...) until the run has finished",
     "use-cluster-file": (p: Texts<"cluster">) =>
       `in the commands below, FILE is the cluster file of ${p.cluster}`,

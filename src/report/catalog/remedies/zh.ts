@@ -7,6 +7,7 @@ export const remediesWords: Translation<typeof englishWords> = {
     "work-on-nodes":
       "若要操作本节点或集群文件中的节点，请去掉 --kubeconfig 和 --context，且不要以插件方式调用 Perennial",
     "await-holder": (p) => `请等待持有锁的运行结束，或联系 ${p.holder}；查看该运行的进程`,
+    "follow-holder": "该运行仍在本机进行；持续查看其输出，直到结束",
     "keep-staged-files": "运行结束之前请勿改动其临时文件（.perennial-...）",
     "use-cluster-file": (p) => `下面的 FILE 是集群 ${p.cluster} 的集群文件`,
     "search-manifest": (p) => `常见目录中没有找到该静态 Pod 清单：请从备份恢复 ${p.path}，或搜索整个节点`,

@@ -19,7 +19,7 @@ import {
   showRun,
 } from "../common/advice.ts";
 import { adviseReissueRefusal } from "../reissue/advice.ts";
-import { awaitHolder } from "../remedies/advice.ts";
+import { awaitHolder, followHolder } from "../remedies/advice.ts";
 import type { TopicAdvice } from "../subject.ts";
 
 function adviseLock(lock: ErrorParams["locked"], tool: Tool): readonly Action[] {
@@ -29,7 +29,9 @@ function adviseLock(lock: ErrorParams["locked"], tool: Tool): readonly Action[] 
   if (lock.pid === 0)
     return [note("await-runbook", { holder: lock.holder }), note("break-runbook-lock", { option })];
   if (!lock.alive) return [awaitHolder(lock), note("break-dead-lock", { option })];
-  return [awaitHolder(lock), run("kill-and-resume", tool("resume")), note("break-live-lock", { option })];
+  const ifHung = [run("kill-and-resume", tool("resume")), note("break-live-lock", { option })];
+  // Operators type the last line.
+  return lock.canFollow ? [...ifHung, followHolder(tool)] : [awaitHolder(lock), ...ifHung];
 }
 
 function newPlan(tool: Tool): Action {

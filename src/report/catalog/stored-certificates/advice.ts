@@ -6,6 +6,7 @@ import type {
 } from "../../../core/model/checks/stored-finding.ts";
 import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
 import { assertNever } from "../../../core/model/errors.ts";
+import { hasReason } from "../../../core/model/reason.ts";
 import { kubectlCommand } from "../../commands/kubectl-in-cluster.ts";
 import { remoteTool, type Tool } from "../../tool-command.ts";
 import { type Action, note, onControlPlane, run, when } from "../action.ts";
@@ -64,7 +65,9 @@ export const storedCertificatesAdvice = {
     "access-certificate-expiring": ({ params }) => adviseAccess(params.role),
     "api-inaccessible": ({ params, tool }) => adviseFailure(params.failure, tool),
     "backend-not-checked": ({ params }) => [
-      note(params.isForbidden ? "allow-reading-backends" : "check-backends-again"),
+      hasReason(params.reason, "backend-external")
+        ? note("monitor-external-backends")
+        : note(params.isForbidden ? "allow-reading-backends" : "check-backends-again"),
     ],
     "in-cluster-not-checked": ({ params, tool }) => [
       params.isForbidden

@@ -106,12 +106,13 @@ export const storedCertificatesWords = {
     },
     "backend-not-checked": {
       meaning:
-        "The certificate of a webhook or an aggregated API was read neither from a Secret nor from a pod. It is a warning unless the cluster file sets `acceptUncheckedBackends`.",
+        "The certificate of a webhook or an aggregated API was read neither from a Secret nor from a pod. It is a warning unless the backend is external or the cluster file sets `acceptUncheckedBackends`.",
       message: ({ params: p }) =>
         `the serving certificate of ${list(p.backends, p.count)} was read neither from a Secret nor from a pod (${p.isForbidden ? "this user lacks permission" : p.reason}), so its expiry would go unnoticed`,
       actions: {
         "allow-reading-backends":
           "grant this user the ClusterRole perennial-port-forward in addition to a reader role, or set acceptUncheckedBackends: true in the cluster file",
+        "monitor-external-backends": "monitor the certificate on the server that presents it",
         "check-backends-again":
           "resolve the cause and repeat the check, or set acceptUncheckedBackends: true in the cluster file",
       },

@@ -98,12 +98,13 @@ export const storedCertificatesWords: Translation<typeof englishWords> = {
     },
     "backend-not-checked": {
       meaning:
-        "未能从 Secret 或 Pod 读取 Webhook 或聚合 API 的证书。除非集群文件设置了 `acceptUncheckedBackends`，否则为警告。",
+        "未能从 Secret 或 Pod 读取 Webhook 或聚合 API 的证书。除非后端位于集群外部，或集群文件设置了 `acceptUncheckedBackends`，否则为警告。",
       message: ({ params: p }) =>
         `未能从 Secret 或 Pod 读取 ${list(p.backends, p.count)} 的服务端证书（${p.isForbidden ? "该用户缺少权限" : p.reason}），证书过期将无法被发现`,
       actions: {
         "allow-reading-backends":
           "除只读角色外，再为该用户授予 ClusterRole perennial-port-forward，或在集群文件中设置 acceptUncheckedBackends: true",
+        "monitor-external-backends": "请在提供该证书的服务器上监控其有效期",
         "check-backends-again": "排除原因后重新检查，或在集群文件中设置 acceptUncheckedBackends: true",
       },
     },

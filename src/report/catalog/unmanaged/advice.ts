@@ -25,6 +25,7 @@ export const unmanagedAdvice = {
         return [note("restore-or-unname", { consumer: params.process, source })];
       return [shell("list-file", `ls -l ${shellQuote(path)}`), inspectFile(path, tool)];
     },
+    "directory-not-searched": () => [note("make-directory-readable")],
     "process-unclear": ({ params, tool }) => showUnit(params.path, tool),
     "manifest-missing": ({ params, tool }) => [
       params.found === null

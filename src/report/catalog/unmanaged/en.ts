@@ -26,6 +26,14 @@ export const unmanagedWords = {
           `if ${p.consumer} needs the file, restore it from a backup or another node before the next restart; otherwise, remove its path from ${p.source}`,
       },
     },
+    "directory-not-searched": {
+      meaning: "A directory could not be listed, so further certificates or processes may go unnoticed.",
+      message: ({ params }) =>
+        `failed to list ${params.path}: ${params.reason}; the directory was not searched for certificates or the programs that use them`,
+      actions: {
+        "make-directory-readable": "make the directory readable or run as root, then repeat the command",
+      },
+    },
     "process-unclear": {
       meaning: "The certificates of etcd or another process cannot be determined from its systemd unit.",
       message: ({ params }) =>

@@ -26,6 +26,12 @@ export const unmanagedWords: Translation<typeof englishWords> = {
           `如果 ${p.consumer} 需要该文件，请在下次重启之前从备份或其他节点恢复；否则把其路径从 ${p.source} 中删除`,
       },
     },
+    "directory-not-searched": {
+      meaning: "无法列出目录内容，可能遗漏其他证书或进程。",
+      message: ({ params }) =>
+        `无法列出 ${params.path} 的内容：${params.reason}；未在该目录中查找证书及使用证书的程序`,
+      actions: { "make-directory-readable": "确保该目录可读或改用 root，然后重新执行命令" },
+    },
     "process-unclear": {
       meaning: "无法根据 systemd 单元确定 etcd 或其他进程的证书。",
       message: ({ params }) =>

@@ -9,6 +9,7 @@ interface ActivityMessages {
   readonly withSubject: (text: string, subject: string) => string;
   readonly more: (count: number) => string;
   readonly comma: string;
+  readonly waitingForPlugin: (program: string, seconds: number) => string;
   readonly waiting: (names: string, seconds: number) => string;
 }
 
@@ -38,6 +39,8 @@ const messages: Readonly<Record<Language, ActivityMessages>> = {
     withSubject: (text, subject) => `${text} (${subject})`,
     more: (count) => `${count} more`,
     comma: ", ",
+    waitingForPlugin: (program, seconds) =>
+      `waiting up to ${seconds} s for the credential plugin (${program}); if it has prompted you, answer here`,
     waiting: (names, seconds) => `still waiting for ${names} (${seconds} s)`,
   },
   zh: {
@@ -65,6 +68,8 @@ const messages: Readonly<Record<Language, ActivityMessages>> = {
     withSubject: (text, subject) => `${text}（${subject}）`,
     more: (count) => `另外 ${count} 项`,
     comma: "、",
+    waitingForPlugin: (program, seconds) =>
+      `正在等待凭据插件（${program}），最多 ${seconds} 秒；如果插件已提示输入，请在此输入`,
     waiting: (names, seconds) => `仍在等待：${names}（${seconds} 秒）`,
   },
 };
@@ -88,6 +93,10 @@ export function describeActivities(activities: readonly Activity[], lang: Langua
 
 export function formatWaitNotice(names: string, waitedMs: number, lang: Language): string {
   return `[wait] ${messages[lang].waiting(names, Math.round(waitedMs / 1000))}\n`;
+}
+
+export function formatPluginNotice(program: string, timeoutMs: number, lang: Language): string {
+  return `[wait] ${messages[lang].waitingForPlugin(safeText(program), Math.round(timeoutMs / 1000))}\n`;
 }
 
 /** Formats an event with the time since the command started. Like codes, the debug log is not translated. */

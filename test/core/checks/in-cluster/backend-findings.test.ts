@@ -1,5 +1,6 @@
 // The findings, rows and advice for webhooks and aggregated APIs, from facts with real certificates.
 import { describe, expect, it } from "vitest";
+import { listCoverageGaps } from "../../../../src/core/checks/coverage-gaps.ts";
 import type { InClusterFacts } from "../../../../src/core/checks/in-cluster/facts.ts";
 import type { AnyFinding } from "../../../../src/core/model/checks/finding.ts";
 import { suspensionAnnotation } from "../../../../src/core/model/plan/repair.ts";
@@ -445,7 +446,11 @@ describe("a backend that was not seen to work", () => {
     expect(summarize(blind({ kind: "conversion", call: { state: "succeeded" } }))).toEqual([
       "warning backend-not-checked cluster",
     ]);
-    expect(summarize(blind({ address: { kind: "url", host: "a.example.com", port: 443 } }))).toEqual([]);
+    const external = blind({ address: { kind: "url", host: "a.example.com", port: 443 } });
+    expect(summarize(external)).toEqual(["info backend-not-checked cluster"]);
+    expect(listCoverageGaps(check(external).findings)).toMatchObject([
+      { items: ["a.example.com:443"], isRequired: false },
+    ]);
   });
 
   it.each(["found", "missing"] as const)("is not failing while it is only a note (Service %s)", (state) => {

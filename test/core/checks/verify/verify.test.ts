@@ -353,8 +353,8 @@ describe("verify", () => {
     expect(reported({ etcd: { state: "bad", reason: foreignText("refused") } })).toEqual([
       ["etcd-unwell", "critical", "etcd", { problem: "no-status", detail: "refused" }],
     ]);
-    expect(reported({ write: { state: "bad", reason: foreignText("answered with 403") } })).toEqual([
-      ["api-not-writable", "critical", "kube-apiserver", { reason: "answered with 403" }],
+    expect(reported({ write: { state: "bad", reason: foreignText("answered with 500") } })).toEqual([
+      ["api-not-writable", "critical", "kube-apiserver", { reason: "answered with 500" }],
     ]);
   });
 
