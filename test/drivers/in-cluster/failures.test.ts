@@ -208,6 +208,22 @@ describe("the probe of a pod", () => {
     },
   );
 
+  it.each([
+    [1, "served"],
+    [2, "not-checked"],
+  ])("after %i failed connections from the API server to the kubelet is %s", async (failures, state) => {
+    let attempts = 0;
+    const api = await https(pair, () => {}, {
+      onUpgrade(...args) {
+        if (++attempts > failures) forwardPort(...args);
+        else args[1].end("HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n");
+      },
+    });
+    const { port } = await https(pair, () => {});
+    const pod = { namespace: "a", name: "a", port, serverName: "a.a.svc" };
+    expect(await probePod(await openKubeClient(sourceFor(api.port)), pod)).toMatchObject({ state });
+  });
+
   it("fails for a server without TLS", async () => {
     const served = await probe((await http(() => {})).port);
     expect(JSON.stringify(served)).toMatch(/"failed".*it does not speak TLS/);

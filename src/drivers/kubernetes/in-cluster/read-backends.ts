@@ -141,7 +141,12 @@ export async function probePod(
 ): Promise<Served> {
   const { namespace, name, port, serverName } = target;
   try {
-    const stream = await client.connect({ namespace, name, port }, signal ?? new AbortController().signal);
+    const connect = () => client.connect({ namespace, name, port }, signal ?? new AbortController().signal);
+    const stream = await connect().catch((error: unknown) => {
+      // An API server closes its connections to the kubelets when it notices its renewed client certificate.
+      if (refusalStatus(error) === 500) return connect();
+      throw error;
+    });
     return await handshake(stream, serverName, signal);
   } catch (error) {
     signal?.throwIfAborted();
