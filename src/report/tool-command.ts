@@ -107,6 +107,7 @@ const optionsByCommand: Readonly<Record<string, readonly string[]>> = {
   diagnose: [...clusterWords, ...fileWords, flags.facts],
   init: ["-k", "-K", ...fileWords, ...liveWords],
   collect: [flags.root],
+  "collect --bundle": [...clusterWords, ...fileWords],
   inspect: [flags.facts],
   lab: [],
   profile: [],
@@ -118,7 +119,8 @@ const optionsByCommand: Readonly<Record<string, readonly string[]>> = {
 function acceptedOptions(targetArgs: readonly string[], args: string): readonly string[] {
   const own = args.split(" ");
   const command = own[0]?.startsWith("-") === true ? "" : (own[0] ?? "");
-  const takes = optionsByCommand[command] ?? [...clusterWords, ...fileWords];
+  const takes = optionsByCommand[`${command} ${own[1]}`] ??
+    optionsByCommand[command] ?? [...clusterWords, ...fileWords];
   const profile = own.find((_, at) => own[at - 1] === flags.profile);
   // `--set` parameters apply to one profile only.
   const isOtherProfile = profile !== undefined && !targetArgs.includes(profile);

@@ -149,6 +149,25 @@ describe("the login under sudo", needs("sudo-site"), () => {
     expect((await site.type(retry)).out).toContain(loggedIn);
   });
 
+  it("advises a way to repeat init if the nodes accept only a password", async () => {
+    const { out } = await site.type(`rm ~/.ssh/id_ed25519; ${init} --ssh-port 2222`);
+    const [retry = ""] = /(?<=--ssh-jump to: ).*/.exec(out) ?? [];
+    expect((await site.type(`${retry} --ssh-key ../key`)).out, out).toContain(loggedIn);
+  });
+
+  it("advises a way to read another node's logs that works with a sudo password", async () => {
+    await trustHosts();
+    await writeCluster();
+    const { out } = await site.type("sudo bin/perennial diagnose -f cluster.yaml");
+    const [command = ""] = /(?<=logs over SSH: ).*/.exec(out) ?? [];
+    const pasted = await site.type(command);
+    expect(pasted.out, out).toMatch(/^Node m2: /m);
+    expect(count(pasted.out, passwordPrompt)).toBe(1);
+    expect(await site.asRoot("tar -xzOf perennial-logs.tar.gz perennial/check.txt")).toMatch(
+      /^apiserver .* m3$/m,
+    );
+  });
+
   it("works with an SSH password although /tmp is noexec", async () => {
     const { out } = await site.type(`rm ~/.ssh/id_ed25519; ${init} --ssh-port 2222 -k`);
     expect(out).toContain(loggedIn);

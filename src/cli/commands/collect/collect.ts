@@ -40,7 +40,7 @@ export async function runCollect(
   const { signal } = io;
   const logLines = Number(options.logLines);
   if (options.bundle !== undefined)
-    return runBundle(options.bundle, { options, io: cachePasswords(io), logLines, runCommand });
+    return runBundle(options.bundle, { options, ...cachePasswords(io), logLines, runCommand });
   if (options.file !== undefined)
     throw new AppError("usage", { reason: foreignText(cliMessages(io.lang).usage.notOfCluster("collect")) });
   io.out(await collectFacts({ root: resolve(options.root), logLines, signal }));
@@ -48,19 +48,21 @@ export async function runCollect(
 }
 
 /** Returns an `Io` that prompts for each password only once, although every command in the bundle reconnects to the nodes. */
-function cachePasswords(io: Io): Io {
+function cachePasswords(io: Io): Pick<BundleContext, "io" | "hasSudoPassword"> {
   const secrets = new Map<string, Promise<string>>();
   const askSecret = (question: string): Promise<string> => {
-    const secret = secrets.get(question) ?? io.askSecret(question);
-    secrets.set(question, secret);
+    const kind = question === cliMessages(io.lang).ask.passwords.ssh ? "ssh" : "sudo";
+    const secret = secrets.get(kind) ?? io.askSecret(question);
+    secrets.set(kind, secret);
     return secret;
   };
-  return { ...io, askSecret };
+  return { io: { ...io, askSecret }, hasSudoPassword: () => secrets.has("sudo") };
 }
 
 interface BundleContext {
   readonly options: CollectOptions;
   readonly io: Io;
+  readonly hasSudoPassword: () => boolean;
   readonly logLines: number;
   readonly runCommand: CommandRunner;
 }
@@ -76,7 +78,10 @@ const bundledCommands: readonly (readonly [file: string, ...words: readonly stri
 ];
 
 async function runBundle(path: string, bundling: BundleContext): Promise<number> {
-  const { options, io } = bundling;
+  const { io } = bundling;
+  // This login comes first, because only it can ask for host keys and the sudo password.
+  const facts = await collectNodeFacts(bundling);
+  const options = { ...bundling.options, askBecomePass: bundling.hasSudoPassword() };
   const transcripts: BundledText[] = [];
   for (const [file, ...words] of bundledCommands) {
     io.signal.throwIfAborted();
@@ -86,7 +91,6 @@ async function runBundle(path: string, bundling: BundleContext): Promise<number>
       text: await captureTranscript([...words, ...targetArgs], bundling),
     });
   }
-  const facts = await collectNodeFacts(bundling);
   writeOut(path, packTexts([...transcripts, ...facts], io.now()));
   io.out(cliMessages(io.lang).bundled(path, facts.length, extractBundle(path)));
   return exitCodes.ok;

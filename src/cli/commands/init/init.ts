@@ -109,7 +109,11 @@ function closing({ draft, next }: InitOutcome, login: TriedLogin, options: InitO
     written,
     ...(login.nodeCount === 0
       ? []
-      : [reached === 0 ? init.noLogin : init.loggedIn(reached, login.nodeCount)]),
+      : [
+          reached === 0
+            ? init.noLogin(repeatInit(options, ownArguments(options)))
+            : init.loggedIn(reached, login.nodeCount),
+        ]),
     ...(nodes.length === 1 && !isComplete
       ? [init.alone(repeatInit(options, ownArguments(placeholders)))]
       : []),

@@ -245,8 +245,8 @@ export const cliEn = {
     asInvokingUser: "under sudo, run ssh as the user who typed sudo",
     loggedIn: (count: number, total: number) =>
       `SSH login and root access work on ${count} of ${total} remote ${total === 1 ? "node" : "nodes"}.`,
-    noLogin:
-      "The login failed on every remote node. For another login, pass --ssh-user, --ssh-key, --ssh-port or --ssh-jump to init.",
+    noLogin: (command: string) =>
+      `The login failed on every remote node. For another login, add --ssh-user, --ssh-key, --ssh-port or --ssh-jump to: ${command}`,
     retry: (command: string) => `Next, fill in the SSH login of the nodes: ${command}`,
     alone: (command: string) =>
       `No other node was found in this node's files. If the cluster has other nodes, specify them: ${command}`,

@@ -194,8 +194,8 @@ export const cliZh: typeof cliEn = {
     written: (path, nodes) => `已生成：${path}（节点：${nodes}）。`,
     asInvokingUser: "通过 sudo 执行时，以 sudo 调用者的身份运行 ssh",
     loggedIn: (count, total) => `${total} 个远程节点中，${count} 个可以通过 SSH 登录并获得 root 权限。`,
-    noLogin:
-      "所有远程节点均登录失败。如需其他登录方式，请为 init 指定 --ssh-user、--ssh-key、--ssh-port 或 --ssh-jump。",
+    noLogin: (command) =>
+      `所有远程节点均登录失败。如需其他登录方式，请在以下命令后加上 --ssh-user、--ssh-key、--ssh-port 或 --ssh-jump：${command}`,
     retry: (command) => `下一步，填写节点的 SSH 登录信息：${command}`,
     alone: (command) => `本节点的文件中未发现其他节点。如有，请逐个指定：${command}`,
     next: (command, isComplete) => `${isComplete ? "" : "若以上就是全部控制平面节点，"}下一步：${command}`,

@@ -69,7 +69,15 @@ export function renderDiagnoses(result: DiagnoseResult, options: DiagnoseTextOpt
   const isPartial = gaps.length + safe.unread.length > 0;
   const head = [
     messages.heading(safe.node, safe.sources.length, safe.lines),
-    ...(safe.reach === undefined ? [] : [messages.logsThere(sshCommand(safe.reach))]),
+    ...(safe.reach === undefined
+      ? []
+      : [
+          messages.logsThere(
+            safe.reach.sudo
+              ? bundleCommand(safe.node ?? "", options.targetArgs ?? [])
+              : sshCommand(safe.reach),
+          ),
+        ]),
     ...unreadLines(safe, messages),
     ...gaps,
   ];
@@ -146,9 +154,16 @@ export function describeNextStep(step: DiagnosisStep, { steps }: Pick<DiagnoseMe
   return describe(step);
 }
 
+/** Returns commands that collect a node's logs through Perennial's own login, because sudo cannot prompt in a pipeline over SSH. */
+function bundleCommand(node: string, targetArgs: readonly string[]): string {
+  const bundle = "perennial-logs.tar.gz";
+  const extract = `tar -xzOf ${bundle} ${shellQuote(`perennial/nodes/${node}.txt`)}`;
+  return `${toolCommand(targetArgs)(`collect --bundle ${bundle}`)} && ${extract} | ${plainTool(`diagnose ${flags.facts} -`)}`;
+}
+
 /** Returns a pipeline that collects a node's logs over SSH, as configured in the cluster file. The node needs only a shell. */
 function sshCommand(reach: NonNullable<DiagnoseResult["reach"]>): string {
-  const { host, user, port, identityFile, jump, sshConfig, sudo } = reach;
+  const { host, user, port, identityFile, jump, sshConfig } = reach;
   const words = [
     "ssh",
     ...(sshConfig === null ? [] : ["-F", sshConfig]),
@@ -156,7 +171,6 @@ function sshCommand(reach: NonNullable<DiagnoseResult["reach"]>): string {
     ...(jump === null ? [] : ["-J", jump]),
     ...(port === null ? [] : ["-p", String(port)]),
     user === null ? host : `${user}@${host}`,
-    ...(sudo ? ["sudo"] : []),
     "sh",
   ];
   const isOfRoot = isUnderSudo() && reach.asInvokingUser !== true;
