@@ -137,9 +137,9 @@ export const filesWords = {
     "left-over-temporary": {
       meaning: "An interrupted run left a temporary file, which may contain a private key.",
       message: ({ params }) =>
-        `${params.path} is a temporary file from an interrupted run; it may contain a private key`,
+        `${params.path} is a temporary file of a running or interrupted run; it may contain a private key`,
       many: (views) =>
-        `${views.length} temporary files remain from an interrupted run; they may contain private keys`,
+        `${views.length} temporary files belong to a running or interrupted run; they may contain private keys`,
       actions: {
         "find-run-of-leftovers":
           "check for an unfinished run, because resume or rollback removes the run's temporary files",

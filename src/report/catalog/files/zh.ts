@@ -127,8 +127,8 @@ export const filesWords: Translation<typeof englishWords> = {
     },
     "left-over-temporary": {
       meaning: "中断的运行遗留了临时文件，其中可能含有私钥。",
-      message: ({ params }) => `${params.path} 是某次中断的运行留下的临时文件，其中可能有私钥`,
-      many: (views) => `${views.length} 个文件是中断的运行留下的临时文件，其中可能有私钥`,
+      message: ({ params }) => `${params.path} 是进行中或已中断的运行的临时文件，其中可能有私钥`,
+      many: (views) => `${views.length} 个文件是进行中或已中断的运行的临时文件，其中可能有私钥`,
       actions: {
         "find-run-of-leftovers": "查看是否有未结束的运行；resume 或 rollback 会删除该运行的临时文件",
         "remove-leftovers": "如果没有未结束的运行，删除临时文件",

@@ -105,7 +105,7 @@ export const preconditionsWords = {
       },
       actions: {
         "skip-unreachable": (p: Texts<"option">) =>
-          `restore the connection to the node, or add ${p.option} to skip this node and renew its certificates later; with this option, no etcd member is stopped`,
+          `restore the connection to the node, or add ${p.option} to skip this node and renew its certificates later; with this option, a healthy etcd member is not stopped`,
         "reach-node-first": "first restore the connection to the unreachable node",
       },
     },

@@ -94,7 +94,7 @@ export const preconditionsWords: Translation<typeof englishWords> = {
       },
       actions: {
         "skip-unreachable": (p) =>
-          `请恢复与该节点的连接；或加上 ${p.option}，跳过该节点，之后再为它续期；使用该选项时不会停止任何 etcd 成员`,
+          `请恢复与该节点的连接；或加上 ${p.option}，跳过该节点，之后再为它续期；使用该选项时不会停止健康的 etcd 成员`,
         "reach-node-first": "请先恢复与不可达节点的连接",
       },
     },
