@@ -125,6 +125,9 @@ export function openSshHost(options: OpenSshHostOptions): SshHost {
       directory.remove();
       const found = withSshArguments(error);
       if (login && isAppError(found, "login-refused")) refusal = found;
+      // A command waits only once for a host that it has never reached.
+      if (!last && isAppError(found, "host-unreachable") && found.params.reason === "timeout")
+        refusal = found;
       throw found;
     }
   }
@@ -239,6 +242,7 @@ export function openSshHost(options: OpenSshHostOptions): SshHost {
     name,
     sh: (...args) => host.sh(...args),
     forward: async (target, signal) => (await connection()).forwards.connect(target, signal),
+    usesSudo: reach.sudo,
     openShell: openRelayShell,
   });
   const host: Host = createPooledHost(name, pool, {

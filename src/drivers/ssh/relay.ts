@@ -8,6 +8,7 @@ import { relayPerl, relayPython } from "../../core/shell/shell.gen.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
 import type { Host, StreamTarget } from "../system/host.ts";
 import type { FrameShell } from "./frame-shell.ts";
+import { hasOwnListener } from "./own-listener.ts";
 import { firstPrintableLine } from "./pooled-host.ts";
 import { openRelaySession, type RelaySession } from "./relay-session.ts";
 
@@ -22,6 +23,8 @@ export interface RelayShell {
 export interface RelayOptions extends Pick<Host, "name" | "sh"> {
   /** Connects through SSH forwarding. */
   readonly forward: Host["connect"];
+  /** True if shells run with sudo. sshd forwards as the login user, whom a firewall may treat differently. */
+  readonly usesSudo: boolean;
   /** Opens a shell outside the pool of `sh`. */
   readonly openShell: () => Promise<RelayShell>;
 }
@@ -39,8 +42,10 @@ const interpreters = [
   })),
 ];
 
-/** The results of a connection that sshd really attempted. The relay would get the same. */
+/** The results of a connection that sshd really attempted. A relay of the same user would get the same. */
 const attempted: ReadonlySet<EndpointFault> = new Set(["refused", "timeout", "no-route", "no-such-host"]);
+/** The results that a firewall's REJECT rule can produce. */
+const rejections: ReadonlySet<EndpointFault> = new Set(["refused", "no-route"]);
 const graceMs = 1000;
 
 /**
@@ -81,13 +86,31 @@ export function withRelay(options: RelayOptions): Pick<Required<Host>, "connect"
     try {
       return await options.forward(target, signal);
     } catch (error) {
-      if (!isAppError(error, "endpoint-unreachable") || attempted.has(error.params.reason)) throw error;
+      if (!isAppError(error, "endpoint-unreachable")) throw error;
+      if (options.usesSudo && rejections.has(error.params.reason)) return retryAsRoot(target, error, signal);
+      if (attempted.has(error.params.reason)) throw error;
       const session = await getSession();
       if (!session) throw error;
       // sshd does not say why it cannot open a Unix socket. Usually the login user lacks the permission.
       if (error.params.reason === "not-forwarded" || target.kind === "unix") relayed.add(target.kind);
       return session.connect(target, signal);
     }
+  }
+
+  /** A rejection counts as evidence of a closed port, so it must not be one that applies only to the login user. */
+  async function retryAsRoot(
+    target: StreamTarget,
+    rejection: AppError<"endpoint-unreachable">,
+    signal?: AbortSignal,
+  ): Promise<Duplex> {
+    const session = await getSession();
+    if (session) return session.connect(target, signal);
+    if (target.kind !== "tcp" || !(await hasOwnListener(options.sh, target))) throw rejection;
+    // The listener may have started since the first attempt.
+    return options.forward(target, signal).catch((error: unknown) => {
+      if (!isAppError(error, "endpoint-unreachable")) throw error;
+      throw new AppError("endpoint-unreachable", { ...error.params, reason: "not-forwarded" });
+    });
   }
 
   async function close(): Promise<void> {

@@ -185,7 +185,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
       expect(await reasonWith("Host node\nNoSuchOption yes\n")).toBe("configuration");
     });
 
-    it("times out if the port does not respond", async () => {
+    it("times out if the port does not respond, and does not wait again", async () => {
       const sockets: Socket[] = [];
       const server = createServer((socket) => void sockets.push(socket));
       await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -197,6 +197,9 @@ describe("over OpenSSH", needs("ssh-server"), () => {
       const port = typeof address === "object" && address ? address.port : 0;
       const sshd = await sshdWith({ clientSettings: [`Port ${port}`] });
       const host = hostOf(sshd, { connectTimeoutMs: 500 });
+      expect(await failureOf(host.sh(":"))).toMatchObject({ code: "host-unreachable", reason: "timeout" });
+      // Another attempt would now be refused.
+      server.close();
       expect(await failureOf(host.sh(":"))).toMatchObject({ code: "host-unreachable", reason: "timeout" });
     });
 

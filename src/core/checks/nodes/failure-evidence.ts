@@ -59,10 +59,21 @@ export function listUnexplainedMembers(
   // Members keep their connections after their certificates have expired, which a linearizable read through any of them shows.
   const isWorking = countVoters(members).healthy > 0;
   return members.filter((member) => {
-    if (findUnknownHealth(member) === null) return false;
     const own = live.find(({ inventory }) => inventory.node === member.node);
+    if (findUnknownHealth(member) === null)
+      return isWorking && "unreachable" in member.answer && own !== undefined && mayBeFirewalled(facts, own);
     return isWorking || !own || !(hasFailureEvidence(facts, own, "etcd") || holdsReplacedCa(facts, own));
   });
+}
+
+/** A firewall's REJECT rule looks like a closed port. Checks whether that is all that speaks against a running member. */
+function mayBeFirewalled(facts: Facts, live: LiveFacts): boolean {
+  const served = new Map([...live.served].filter(([, { state }]) => state !== "bad"));
+  return (
+    live.processes.get("etcd")?.state === "running" &&
+    listServed(live, "etcd").some(({ state }) => state === "bad") &&
+    !hasFailureEvidence(facts, { ...live, served }, "etcd")
+  );
 }
 
 /** etcd reads its CA only at startup. If that one has expired, it rejects every client although all files are valid. */

@@ -77,7 +77,8 @@ export function refuseUnobserved(cluster: PlannedCluster): readonly Refusal[] {
 function refuseUnknownQuorum({ facts, part, isOutage }: ObservedCluster): readonly Refusal[] {
   if (isOutage || assessQuorum(facts, part) !== "unknown") return [];
   return listUnexplainedMembers(facts, part).flatMap((member): readonly Refusal[] => {
-    const reason = findUnknownHealth(member)?.reason;
+    const { answer } = member;
+    const reason = ("unreachable" in answer ? answer.unreachable : answer.readFailure)?.reason;
     return reason
       ? [{ code: "not-observed", slots: [`${member.node}/etcd`], reason, mayBeHung: mayBeHung(part) }]
       : [];

@@ -47,7 +47,7 @@ function describeVersion({ since, onlyRestartsEarlier }: Procedure): string {
 export const commonWords = {
   actions: {
     "allow-forwarding":
-      "on each affected node, install Perl or Python, which Perennial uses instead of forwarding; or set AllowTcpForwarding local for the login user in /etc/ssh/sshd_config (check Match blocks and sshd_config.d), remove DisableForwarding, PermitOpen and any forwarding restriction in authorized_keys, and reload sshd; then repeat the command",
+      "on each affected node, install Perl or Python, which Perennial uses instead of forwarding; or set AllowTcpForwarding local for the login user in /etc/ssh/sshd_config (check Match blocks and sshd_config.d), remove DisableForwarding, PermitOpen and any forwarding restriction in authorized_keys, and reload sshd; the firewall must let that user connect to local ports; then repeat the command",
     "check-again": "then check again",
     "run-as-root": "run as root, or set sudo: true for the node in the cluster file",
     "find-backup":

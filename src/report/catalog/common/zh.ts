@@ -27,7 +27,7 @@ const orders = { "servers-first": "先 server 后 agent", "one-at-a-time": "逐�
 export const commonWords: Translation<typeof englishWords> = {
   actions: {
     "allow-forwarding":
-      "在每个受影响的节点上安装 Perl 或 Python，Perennial 会用它代替转发；或者在 /etc/ssh/sshd_config 中为登录用户设置 AllowTcpForwarding local（注意 Match 块和 sshd_config.d），并去掉 DisableForwarding、PermitOpen 以及 authorized_keys 中的转发限制，再重新加载 sshd；然后再次执行该命令",
+      "在每个受影响的节点上安装 Perl 或 Python，Perennial 会用它代替转发；或者在 /etc/ssh/sshd_config 中为登录用户设置 AllowTcpForwarding local（注意 Match 块和 sshd_config.d），并去掉 DisableForwarding、PermitOpen 以及 authorized_keys 中的转发限制，再重新加载 sshd；防火墙须允许该用户连接本机端口；然后再次执行该命令",
     "check-again": "然后重新检查",
     "run-as-root": "请以 root 身份执行；集群文件中的节点请设置 sudo: true",
     "find-backup": "从备份恢复该文件；Perennial 以往的每次运行都备份了被替换的文件",
