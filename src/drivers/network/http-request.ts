@@ -4,8 +4,7 @@ import type { Duplex } from "node:stream";
 import { AppError } from "../../core/model/errors.ts";
 import { track } from "../system/activities.ts";
 import { TimeoutError } from "../system/timeout-error.ts";
-import { timeoutSignal } from "../system/timeout-signal.ts";
-import type { Dial } from "./dial.ts";
+import { type Dial, startDialTimer } from "./dial.ts";
 import {
   formatAuthorityHeader,
   connectSocket,
@@ -44,8 +43,8 @@ export function requestHttp(target: GrpcTarget, options: HttpRequest): Promise<H
 }
 
 async function send(target: GrpcTarget, options: HttpRequest): Promise<HttpResponse> {
-  const deadline = timeoutSignal(options.deadlineMs);
-  const signal = AbortSignal.any([deadline, ...(options.signal ? [options.signal] : [])]);
+  const timer = startDialTimer(options.dial, options.deadlineMs);
+  const signal = AbortSignal.any([timer.signal, ...(options.signal ? [options.signal] : [])]);
   try {
     const socket = await connectSocket(target, signal, { protocol: "http/1.1", dial: options.dial });
     try {
@@ -55,8 +54,10 @@ async function send(target: GrpcTarget, options: HttpRequest): Promise<HttpRespo
     }
   } catch (error) {
     if (options.signal?.aborted) throw options.signal.reason;
-    const late = deadline.aborted ? new TimeoutError() : error;
+    const late = timer.signal.aborted ? new TimeoutError() : error;
     throw late instanceof AppError ? late : unreachable(target, late);
+  } finally {
+    timer.stop();
   }
 }
 

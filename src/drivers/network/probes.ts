@@ -26,7 +26,7 @@ import type { Probes } from "../../engine/ports/live.ts";
 import { track } from "../system/activities.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
 import { timeoutSignal } from "../system/timeout-signal.ts";
-import { type Dial, tlsOver } from "./dial.ts";
+import { type Dial, startDialTimer, tlsOver } from "./dial.ts";
 import { anyCertificate, readPresentedChain } from "./presented-chain.ts";
 import { classifyRequestError } from "./request-error.ts";
 
@@ -72,7 +72,7 @@ export function openProbes({
       track(
         { kind: "probe", node: dial?.node, subject: hostPort(endpoint) + path },
         () => findHealthProblem({ endpoint, path, clients }, transport, signal),
-        (problem) => (problem === null ? "healthy" : "failed"),
+        (problem) => problem?.state ?? "healthy",
       ),
   };
 }
@@ -119,17 +119,22 @@ async function reach(
   { host, port }: Pick<Endpoint, "host" | "port">,
   signal: AbortSignal | undefined,
 ): Promise<Duplex> {
-  const late = timeoutSignal(getDeadlineMs("dial"));
+  const timer = startDialTimer(dial, getDeadlineMs("dial"));
   try {
-    return await dial({ kind: "tcp", host, port }, AbortSignal.any([late, ...(signal ? [signal] : [])]));
+    return await dial(
+      { kind: "tcp", host, port },
+      AbortSignal.any([timer.signal, ...(signal ? [signal] : [])]),
+    );
   } catch (error) {
-    if (!late.aborted) throw error;
+    if (!timer.signal.aborted) throw error;
     const params = {
       endpoint: `${host}:${port}`,
       reason: "timeout",
       detail: makeReason("connect-timed-out"),
     } as const;
     throw new AppError("endpoint-unreachable", params, error instanceof Error ? { cause: error } : undefined);
+  } finally {
+    timer.stop();
   }
 }
 

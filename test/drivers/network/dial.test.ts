@@ -1,13 +1,17 @@
-// TLS over a connection that is already open, such as an SSH forward.
+// Requests over a connection that a route opens, such as an SSH forward.
 import { once } from "node:events";
 import { request } from "node:https";
 import { connect, type Socket } from "node:net";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { tlsOver } from "../../../src/drivers/network/dial.ts";
-import { sendHttpRequest } from "../../../src/drivers/network/probes.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { type Dial, tlsOver } from "../../../src/drivers/network/dial.ts";
+import { requestHttp } from "../../../src/drivers/network/http-request.ts";
+import { openProbes, sendHttpRequest } from "../../../src/drivers/network/probes.ts";
+import { subscribeToActivities } from "../../../src/drivers/system/activities.ts";
 import { makeAuthority } from "../../../src/lab/lab-issuer.ts";
+import { neverMs, setDeadlines } from "../../support/deadlines.ts";
 import { valid, years } from "../../support/machine-time.ts";
-import { closeServers, https, servingPair } from "../../support/tls-server.ts";
+import { closeServers, http, https, servingPair } from "../../support/tls-server.ts";
 
 let port = 0;
 const unverified = { rejectUnauthorized: false };
@@ -42,5 +46,38 @@ describe("an HTTPS request over an open connection", () => {
     const response = sendHttpRequest(request({ createConnection: () => tlsOver(stream, unverified) }));
     stream.destroy();
     await expect(response).rejects.toMatchObject({ code: "ECONNRESET" });
+  });
+});
+
+describe("a route that opens after the deadline", () => {
+  const deadlineMs = 20;
+  const dial: Dial = async (target, signal) => {
+    await sleep(deadlineMs * 5, undefined, { signal });
+    const socket = connect(target);
+    await once(socket, "connect");
+    return socket;
+  };
+
+  it("fails no probe or request while it is being set up", async () => {
+    setDeadlines({ min: neverMs, dial: deadlineMs });
+    const endpoint = await http((_, response) => response.end("ok"));
+    const starting = Object.assign(dial.bind(null), { getSetupMs: () => performance.now() });
+    expect(await openProbes({ dial: starting }).checkHealth(endpoint, "/readyz")).toBeNull();
+    const options = { method: "GET", path: "/", deadlineMs, dial: starting } as const;
+    expect(await requestHttp({ kind: "plain", host: endpoint.host, port: endpoint.port }, options)).toEqual({
+      status: 200,
+      body: "ok",
+    });
+  });
+
+  it("otherwise leaves the health unknown, also in the debug log", async () => {
+    setDeadlines({ min: neverMs, dial: deadlineMs });
+    const outcomes: string[] = [];
+    onTestFinished(
+      subscribeToActivities((event) => void (event.type === "end" && outcomes.push(event.outcome))),
+    );
+    const endpoint = await http((_, response) => response.end("ok"));
+    expect(await openProbes({ dial }).checkHealth(endpoint, "/readyz")).not.toHaveProperty("isSilent");
+    expect(outcomes).toEqual(["unknown"]);
   });
 });
