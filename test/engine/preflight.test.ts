@@ -1,12 +1,17 @@
 // The means that a run, a resume and a rollback try before their first write.
 import { describe, expect, it } from "vitest";
 import { orError } from "../../src/core/model/errors.ts";
+import { unknown } from "../../src/core/model/observation.ts";
+import { makeReason } from "../../src/core/model/reason.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { preflightRun } from "../../src/engine/run/preflight.ts";
 import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { renderError } from "../../src/report/text/error-text.ts";
+import { plannedMove } from "../crash/scenes/reconfiguration.ts";
+import { copyInSecret, endedOutage, rollingRenewal } from "../crash/scenes/renewal.ts";
+import type { Scene } from "../crash/scenes/scene.ts";
 import { type ChooseFault, withFailingReads } from "../support/failing-reads.ts";
 import { type ManyScene, manyScene } from "../support/multi-node-plans.ts";
 
@@ -16,6 +21,26 @@ const deny =
     pattern.test(read) ? "denied" : null;
 const preflight = ({ many, plan }: ManyScene, choose: ChooseFault): Promise<void> =>
   preflightRun({ ports: withFailingReads(many.spawn().ports, choose), plan, signal: undefined });
+
+function preflightWithout(action: string, scene: Scene): Promise<void> {
+  const base = scene.spawn().ports;
+  const live: EnginePorts["live"] = (node) => ({
+    ...base.live!(node),
+    api: {
+      ...base.live!(node).api,
+      listDenied: async ({ actions }) =>
+        actions.filter(({ verb, resource }) => `${verb} ${resource}` === action),
+    },
+  });
+  return preflightRun({ ports: { ...base, live }, plan: scene.plan, signal: undefined });
+}
+
+/** Returns a scene whose preview lists the Secret that its run updates. */
+async function previewedCopy(): Promise<Scene> {
+  const scene = await copyInSecret();
+  const { stages = [] } = await runPlan(scene.spawn().ports, scene.plan);
+  return { ...scene, plan: { ...scene.plan, preview: stages.map(({ survey }) => survey) } };
+}
 
 describe("a new run", () => {
   it.each([
@@ -34,21 +59,42 @@ describe("a new run", () => {
     expect(rendered.actions).toMatchObject([{ code: `restore-${means}-access` }]);
   });
 
-  it("is refused if the administrator lacks a permission", async () => {
-    const { many, plan } = manyScene({ expired: false, workers: ["w1"] });
+  it("is refused if the route to etcd times out", async () => {
+    const { many, plan } = manyScene({ expired: false });
     const base = many.spawn().ports;
+    const unreachable = unknown(makeReason("connection-timed-out"));
     const live: EnginePorts["live"] = (node) => ({
       ...base.live!(node),
-      api: {
-        ...base.live!(node).api,
-        listDenied: async ({ actions }) => actions.filter(({ verb }) => verb === "list"),
-      },
+      etcd: { ...base.live!(node).etcd, readStatus: async () => ({ unreachable }) },
     });
-    const error = await orError(preflightRun({ ports: { ...base, live }, plan, signal: undefined }));
+    await expect(preflightRun({ ports: { ...base, live }, plan, signal: undefined })).rejects.toMatchObject({
+      code: "preflight-failed",
+      params: { means: "etcd" },
+    });
+  });
+
+  it.each([
+    ["list nodes", rollingRenewal],
+    ["get leases", rollingRenewal],
+    ["patch daemonsets", plannedMove],
+    ["get secrets", previewedCopy],
+  ])("is refused if the administrator may not %s", async (action, create) => {
+    const error = await orError(preflightWithout(action, await create()));
     expect(JSON.stringify(renderError(error, "en"))).toContain(
-      "kubernetes-admin has no permission to list nodes",
+      `kubernetes-admin has no permission to ${action}`,
     );
   });
+
+  it.each([
+    ["update leases", rollingRenewal],
+    ["patch secrets", previewedCopy],
+    ["get leases", endedOutage],
+  ])(
+    "starts without permission to %s if that is optional, or if it is a recovery",
+    async (action, create) => {
+      await expect(preflightWithout(action, await create())).resolves.toBeUndefined();
+    },
+  );
 
   it("is not refused for a server that is down or hangs, or for one lost connection", async () => {
     const scene = manyScene({ expired: false });

@@ -11,8 +11,8 @@ import { groupBy } from "../../core/model/group-by.ts";
 import { type Failure, isFailure, hasReached } from "../../core/model/observation.ts";
 import { parseAddress } from "../../core/model/parse-address.ts";
 import type { Step } from "../../core/model/plan/plan.ts";
-import { hasReason, joinReasons, makeReason } from "../../core/model/reason.ts";
-import { type AdminActions, listAdminActions } from "../../core/plan/common/admin-access.ts";
+import { joinReasons, makeReason } from "../../core/model/reason.ts";
+import { type AdminActions, listAdminActions, listCopyActions } from "../../core/plan/common/admin-access.ts";
 import { findImpairedNodes } from "../../core/plan/common/known-defects.ts";
 import { notStartable } from "../../core/plan/common/not-startable.ts";
 import { listPlannedEndpoints } from "../../core/plan/common/planned-endpoints.ts";
@@ -38,7 +38,7 @@ export async function preflightRun(context: Preflight): Promise<void> {
   if (context.ports.live === undefined) return;
   const steps = listNodeSteps(context.plan);
   await mapInParallel(
-    [tryMeans(context, steps, () => false), checkStartable(context, steps)],
+    [tryMeans(context, steps, () => false, listCopyActions(context.plan)), checkStartable(context, steps)],
     (check) => check,
   );
 }
@@ -66,6 +66,7 @@ async function tryMeans(
   context: Preflight,
   steps: NodeSteps,
   isChanged: (node: NodeName) => boolean,
+  stageActions: readonly AdminActions[] = [],
 ): Promise<void> {
   const isImpaired = findImpairedNodes(context.plan, context.ports.clock.now());
   const shouldRespond = ({ node }: { readonly node: NodeName }): boolean =>
@@ -82,7 +83,7 @@ async function tryMeans(
         await Promise.all([tryListeners(context, node, ownSteps), tryEtcd(context, node, ownSteps)])
       ).flat();
     }),
-    ...listAdminActions(steps)
+    ...[...listAdminActions(steps), ...stageActions]
       .filter(({ api }) => shouldRespond(api) && isOpened(context, api.node))
       .map((one) => tryPermissions(context, one)),
   ]);
@@ -211,12 +212,7 @@ async function tryEtcd(
       const answer = await orUnreachable(() =>
         withEtcdTarget(context.ports, access, (target) => etcd.readStatus(target, context.signal)),
       );
-      if (!("unreachable" in answer)) return null;
-      const { reason } = answer.unreachable;
-      // A member without a quorum accepts connections and never responds.
-      return hasReason(reason, "timed-out") || hasReason(reason, "connection-timed-out")
-        ? null
-        : answer.unreachable;
+      return "unreachable" in answer ? answer.unreachable : null;
     },
   );
 }
