@@ -83,6 +83,20 @@ export const faults = {
     faulty: "",
     test: "test/engine/ended-outage.test.ts",
   },
+  "preflight-ignores-probes": {
+    harm: "A run replaces files although it cannot reach the listeners that it has to verify",
+    file: "src/engine/run/preflight.ts",
+    correct: "refuse(context, servers.flat());",
+    faulty: "",
+    test: "test/engine/preflight.test.ts",
+  },
+  "unknown-causes-restart": {
+    harm: "A healthy etcd member is restarted because its health check has no result",
+    file: "src/engine/steps/processes/restart.ts",
+    correct: 'if (last?.state === "unknown") await requireRestartEvidence(context, step, last);',
+    faulty: "",
+    test: "test/engine/unknown-reload.test.ts",
+  },
   "unknown-counts-as-verified": {
     harm: "A run reports a listener as verified although it could not probe it",
     file: "src/engine/steps/processes/live-checks.ts",

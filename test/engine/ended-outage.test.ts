@@ -1,9 +1,13 @@
 // A plan in the outage order, on a cluster that has a quorum when the plan is applied, resumed or rolled back.
 import { describe, expect, it } from "vitest";
+import { unknown } from "../../src/core/model/observation.ts";
+import { makeReason } from "../../src/core/model/reason.ts";
 import type { Failpoint } from "../../src/engine/failpoints.ts";
+import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { resumeRun } from "../../src/engine/run/resume-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
+import { movedCluster } from "../crash/scenes/reconfiguration.ts";
 import { withFailingReads } from "../support/failing-reads.ts";
 import { expectRunning } from "../support/multi-node-assertions.ts";
 import { type ManyOptions, type ManyScene, manyScene, masters } from "../support/multi-node-plans.ts";
@@ -103,5 +107,61 @@ describe("an interrupted recovery", () => {
     await killAt(scene, "run.before-bounce");
     expect(await resumeRun(many.spawn().ports, undefined)).toMatchObject(succeeded);
     expectRunning(scene);
+  });
+});
+
+it("recovers members that reject every client because they hold a replaced CA", async () => {
+  const { many, plan } = create();
+  const restarts = masters.map((node) => {
+    const reason = { code: "started-before", slot: `${node}/etcd-ca`, startedAt: 0 } as const;
+    return { node, consumer: "etcd", action: "bounce", reasons: [reason] } as const;
+  });
+  const ports = withFailingReads(many.spawn().ports, (read) =>
+    read.endsWith("status") && !many.log.includes(`${read.slice(0, 2)} stop etcd`) ? "denied" : null,
+  );
+  expect(await runPlan(ports, { ...plan, restarts })).toMatchObject(succeeded);
+});
+
+describe("the backup of etcd", () => {
+  const listBackups = ({ many }: ManyScene) => many.log.filter((line) => /(snapshot|cold-copy)$/.test(line));
+
+  it.each([
+    [{}, "m1 snapshot"],
+    [{ expired: true }, "m1 cold-copy"],
+    [{ acceptOutage: true }, "m1 cold-copy"],
+  ])("is a copy of a silent member's files only with evidence of the outage: %o", async (options, backup) => {
+    const scene = create(options);
+    const ports = withFailingReads(scene.many.spawn().ports, (read) =>
+      read.endsWith("status") && listBackups(scene).length === 0 ? "slow" : null,
+    );
+    expect(await runPlan(ports, scene.plan)).toMatchObject(succeeded);
+    expect(listBackups(scene)).toEqual([backup]);
+  });
+
+  it("is one snapshot over loopback if any moved member has a quorum again", async () => {
+    const scene = await movedCluster();
+    const { ports } = scene.spawn();
+    const sources: string[] = [];
+    const stop = new AbortController();
+    const live: EnginePorts["live"] = (node) => ({
+      ...ports.live!(node),
+      etcd: {
+        ...ports.live!(node).etcd,
+        checkHealth: async () => (node === "m1" ? unknown(makeReason("timed-out")) : null),
+        snapshot(target, file) {
+          for (const { host } of target.endpoints) sources.push(`${node} ${host}`);
+          return ports.live!(node).etcd.snapshot(target, file);
+        },
+      },
+    });
+    await runPlan({ ...ports, live }, scene.plan, {
+      signal: stop.signal,
+      onEvent(event) {
+        if (event.type === "step-done" && event.step.id === "m3/snapshot/etcd") stop.abort("SIGINT");
+      },
+    });
+    expect(stop.signal.aborted).toBe(true);
+    expect(sources).toEqual(["m2 127.0.0.1"]);
+    expect(scene.listDisruptions?.().join()).not.toContain("cold-copy");
   });
 });

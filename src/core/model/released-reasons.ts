@@ -617,4 +617,6 @@ export const releasedSentences = {
     "its old pod is not known to have ended, so its strategy may still be Recreate; when that pod is gone, restart it with --restart, or restore the strategy from its annotation perennial/rolling-update",
   "actions-denied": "{user:word} has no permission to {actions}",
   "backend-external": "Perennial does not connect to a URL or to a Service without a selector",
+  "restart-undecided":
+    "{name:word} was not restarted, because its health is unknown (if it hangs, restart it manually): {cause:reason}",
 } as const;

@@ -18,6 +18,7 @@ import { runStages } from "../stages/run-stages.ts";
 import { startKeys } from "../steps/files/issue.ts";
 import { discardStaged } from "../steps/files/stage.ts";
 import { isProcessError } from "../steps/processes/process-errors.ts";
+import { isRestartUndecided } from "../steps/processes/restart-evidence.ts";
 import { restartHandler } from "../steps/processes/restart.ts";
 import type { DriveMode } from "../steps/step-handler.ts";
 import { findFailedStep } from "./failed-step.ts";
@@ -156,7 +157,7 @@ async function endFailed(context: RunContext, error: AppError): Promise<RunResul
  * renewed. Once a multi-node run has restarted a process, rolling back is as disruptive as resuming, so the operator decides.
  */
 function staysOpen(context: RunContext, error: AppError): boolean {
-  if (currentRunView(context).areNodesDone) return true;
+  if (currentRunView(context).areNodesDone || isRestartUndecided(error)) return true;
   if (context.plan.nodes === undefined) return false;
   if (isAppError(error, "node-failed"))
     return error.params.done.length > 0 || error.params.outcome !== "rolled-back";

@@ -18,6 +18,7 @@ import { updateCopies } from "../journal/update-copies.ts";
 import { isRunStopError, rollBackNode } from "../rollback/roll-back-node.ts";
 import { loadStepHandler } from "../steps/handlers.ts";
 import { plannedEtcdMembers, readMembers } from "../steps/processes/members.ts";
+import { isRestartUndecided } from "../steps/processes/restart-evidence.ts";
 import type { DriveMode } from "../steps/step-handler.ts";
 import { mapInParallel } from "./batches.ts";
 import { findStepInProgress, findFailedStep } from "./failed-step.ts";
@@ -86,6 +87,7 @@ interface Failure {
 async function failedNode(context: RunContext, phase: Phase, { node, error }: Failure): Promise<AppError> {
   if (
     isRunStopError(error) ||
+    isRestartUndecided(error) ||
     context.signal?.aborted === true ||
     isCausedByOtherNodes(context, { node, error })
   )

@@ -29,7 +29,7 @@ export interface SnapshotStep {
   readonly access: EtcdAccess;
   /** Path of the data directory on the node; null if unknown. */
   readonly dataDirectory: string | null;
-  /** Set if this member's files are copied, whatever its state. */
+  /** Set if this member's files are copied unless it has a quorum again. */
   readonly isCopy?: true;
 }
 

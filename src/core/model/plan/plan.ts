@@ -302,7 +302,7 @@ export interface Plan {
   readonly phases: readonly Phase[];
   /** The stages that follow these phases, in order; part of what is approved. */
   readonly stages?: readonly Stage[];
-  /** The API objects that the later stages would have selected at planning time. For display only. */
+  /** The API objects that the later stages would have selected at planning time. For display and the preflight. */
   readonly preview?: readonly Survey[];
   /** Set if the plan repairs something inside the cluster. Its only phase is then `repair`, and it changes no file. */
   readonly repair?: Repair;
@@ -314,7 +314,7 @@ export interface Plan {
   readonly nodes?: PlanCluster;
   /** Manual steps to follow a successful run, in order; part of what is approved. Absent if there are none. */
   readonly manual?: readonly ManualStep[];
-  /** Whether each process of a live node is restarted. For display only. */
+  /** Whether each process of a live node is restarted. A run uses the reasons only as evidence of failures. */
   readonly restarts?: readonly RestartDecision[];
   /**
    * `sha256:` of the guards, phases, stages, repair, rotation, reconfiguration, manual steps, profile id and root. Times, versions,

@@ -1,4 +1,5 @@
 // Step kind `snapshot`: saves and verifies etcd's data in the run's directory before anything is written.
+import { isLoopback } from "../../../core/formats/hosts.ts";
 import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
@@ -13,6 +14,7 @@ import { isAuthorityStep, issueSteps } from "../../../core/plan/common/steps.ts"
 import { runDirectory } from "../../journal/journal.ts";
 import { type LiveNodePorts, type SavedEtcdData } from "../../ports/live.ts";
 import { poll } from "../../ports/poll.ts";
+import { mapInParallel } from "../../run/batches.ts";
 import {
   checkSignal,
   livePortsForStep,
@@ -23,6 +25,7 @@ import {
 } from "../../run/run-context.ts";
 import { withEtcd } from "../processes/etcd-target.ts";
 import { plannedEtcdMembers, readMembers } from "../processes/members.ts";
+import { isOutageOver } from "../processes/outage.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";
 
 const copyAttempts = 5;
@@ -40,12 +43,18 @@ export const snapshot: StepHandler<SnapshotStep> = {
 
 async function saveAll(context: RunContext, steps: readonly SnapshotStep[]): Promise<void> {
   const { ports, journal, emit: tell } = context;
-  for (const step of steps) {
+  const sources = await mapInParallel(steps, (step) => sourceOf(context, step));
+  // A member with a quorum has every write, so its snapshot replaces the copies of all members.
+  const recovered = sources.find(({ step, isSilent }) => step.isCopy === true && !isSilent);
+  let shared: Snapshot | undefined;
+  for (const source of sources) {
+    const { step } = source;
     checkSignal(context);
     await ports.failpoints.hit("run.before-snapshot");
-    const saved = await save(context, await sourceOf(context, step));
+    const saved = recovered ? (shared ??= await save(context, recovered)) : await save(context, source);
     await journal.append({ type: "snapshot", step: step.id, snapshot: saved });
-    tell({ type: "snapshot-taken", snapshot: saved, ...eventNode(context, step.id) });
+    if (recovered === undefined || recovered === source)
+      tell({ type: "snapshot-taken", snapshot: saved, ...eventNode(context, step.id) });
     tell({ type: "step-done", phase: "snapshot", step, changed: true });
     await ports.failpoints.hit("run.after-snapshot");
   }
@@ -63,7 +72,7 @@ interface Source {
  * cluster's data, and the planned one may be the very node that needs repair.
  */
 async function sourceOf(context: RunContext, step: SnapshotStep): Promise<Source> {
-  if (step.isCopy) return { live: livePortsForStep(context, step), step, isSilent: true };
+  if (step.isCopy) return observeMovedMember(context, step);
   const readings = await readMembers(context);
   const own = readings.find(({ node }) => node === nodeOf(context, step.id))?.answer;
   const isHealthy = (response: MemberReading["answer"]): boolean =>
@@ -84,6 +93,16 @@ async function sourceOf(context: RunContext, step: SnapshotStep): Promise<Source
   };
 }
 
+/** Checks whether the quorum is back since planning. Only loopback is used, because another machine may have the old address. */
+async function observeMovedMember(context: RunContext, step: SnapshotStep): Promise<Source> {
+  const live = livePortsForStep(context, step);
+  const access = { ...step.access, endpoints: step.access.endpoints.filter(({ host }) => isLoopback(host)) };
+  const failure = await orError(
+    withEtcd(context, access, (target) => live.etcd.checkHealth(target, context.signal)),
+  );
+  return { live, step: { ...step, access }, isSilent: failure !== null };
+}
+
 /** Checks whether a query has reached the member. If only the connection to it failed, it may still be writing to its files. */
 async function isOwnFailure(context: RunContext, step: SnapshotStep, failure: Failure): Promise<boolean> {
   if (hasReached(failure)) return true;
@@ -97,7 +116,9 @@ async function save(context: RunContext, { live, step, isSilent }: Source): Prom
   const { ports, run, signal } = context;
   const at = (name: string): string => `${ports.state.path}/${runDirectory(run)}/${name}`;
   // Without a quorum, a running member does not change its data, so its files can be copied.
-  const isIdle = context.plan.nodes?.order === "outage" && isSilent;
+  const mayBeIdle = context.plan.nodes?.order === "outage" && isSilent;
+  // Unless something else shows that the outage lasts, the member may only have been slow, and a snapshot is tried first.
+  const isIdle = mayBeIdle && (step.isCopy === true || !(await isOutageOver(context)));
   if (isIdle && step.dataDirectory !== null)
     return described("cold-copy", "etcd-data", await copyFiles(context, live, step.dataDirectory));
   try {
@@ -112,13 +133,13 @@ async function save(context: RunContext, { live, step, isSilent }: Source): Prom
       const reason = makeReason("etcd-snapshot-needs-root");
       throw new AppError("snapshot-failed", { step: step.id, reason }, { cause: error });
     }
-    const isRejected = rejectsClients(context, step);
+    const isExplained = mayBeIdle || rejectsClients(context, step);
     const isRunning = await keepsRunning(
       context,
       live,
-      isRejected || step.dataDirectory === null ? 0 : shutdownSeconds,
+      isExplained || step.dataDirectory === null ? 0 : shutdownSeconds,
     );
-    if ((isRunning && !isRejected) || step.dataDirectory === null)
+    if ((isRunning && !isExplained) || step.dataDirectory === null)
       throw new AppError(
         "snapshot-failed",
         {

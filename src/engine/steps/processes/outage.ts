@@ -24,24 +24,27 @@ import {
 import { checkProcessHealth } from "./live-checks.ts";
 import { plannedEtcdMembers, readMembers } from "./members.ts";
 
-/** Sets `memory.isOutageOver`. The members are queried last, because those without a quorum never respond. */
 export async function observeOutage(context: RunContext): Promise<void> {
-  const { plan, ports, memory } = context;
+  context.memory.isOutageOver = await isOutageOver(context);
+}
+
+/** Checks whether a planned outage lacks evidence by now. The members are queried last, because without a quorum they hang. */
+export async function isOutageOver(context: RunContext): Promise<boolean> {
+  const { plan, ports } = context;
   const members = plannedEtcdMembers(context);
-  memory.isOutageOver = false;
-  if (plan.nodes?.order !== "outage" || ports.live === undefined || members.length < 2) return;
+  if (plan.nodes?.order !== "outage" || ports.live === undefined || members.length < 2) return false;
   const isLost = (up: readonly unknown[], voters = members.length): boolean => up.length < quorumSize(voters);
   const usable = members.filter((member) => !hasUnusableFiles(context, member));
-  if (isLost(usable)) return;
+  if (isLost(usable)) return false;
   const stopped = await mapInParallel(usable, ({ node }) => isStopped(context, node, "etcd"));
   const running = usable.filter((_, index) => stopped[index] === false);
-  if (isLost(running)) return;
+  if (isLost(running)) return false;
   const readings = await readMembers(context);
   const states = await mapInParallel(running, (member) => findMemberState(context, member, readings));
   // `--accept-outage` is the only way to recover members that hang for an unknown reason.
   const { acceptOutage } = plan.nodes;
   const up = states.filter((state) => state === "up" || (state === "unknown" && !acceptOutage));
-  memory.isOutageOver = !isLost(up, countVoters(readings).voters);
+  return !isLost(up, countVoters(readings).voters);
 }
 
 /** Returns the steps whose process is known to serve no client, so that restarting it takes nothing away. */
@@ -74,8 +77,12 @@ async function findMemberState(
 ): Promise<"up" | "down" | "unknown"> {
   const own = readings.filter(({ node }) => node === member.node);
   const step = findRestart(context, member);
-  if (own.some((reading) => findUnknownHealth(reading) !== null))
-    return hadDefect(context, member) && isPending(context, step) ? "down" : "unknown";
+  if (own.some((reading) => findUnknownHealth(reading) !== null)) {
+    const isExplained =
+      hadDefect(context, member) ||
+      (countVoters(readings).healthy === 0 && heldReplacedFiles(context, member));
+    return isExplained && isPending(context, step) ? "down" : "unknown";
+  }
   return countVoters(own).healthy === 0 || (step && (await servesExpired(context, step))) ? "down" : "up";
 }
 
@@ -103,6 +110,12 @@ function hadDefect(context: RunContext, member: GateMember): boolean {
   return listDefectiveSlots(plan, ports.clock.now()).some((slot) => own.has(slot));
 }
 
+/** A member whose expired CA or certificate was replaced without a restart rejects every client, although its files are valid. */
+function heldReplacedFiles({ plan: { restarts = [] } }: RunContext, member: GateMember): boolean {
+  const own = restarts.find(({ node, consumer }) => node === member.node && consumer === "etcd");
+  return own?.reasons.some(({ code }) => code === "started-before") === true;
+}
+
 function findRestart({ plan }: RunContext, { node }: GateMember): RestartStep | undefined {
   return listRestartSteps(planOfNode(plan, node)).find(({ consumer }) => consumer === "etcd");
 }
@@ -111,7 +124,7 @@ export function isPending(context: RunContext, step: RestartStep | undefined): b
   return step !== undefined && currentRunView(context).steps.get(step.id)?.effect == null;
 }
 
-async function isStopped(context: RunContext, node: NodeName, consumer: string): Promise<boolean> {
+export async function isStopped(context: RunContext, node: NodeName, consumer: string): Promise<boolean> {
   const found = await orError(livePortsForNode(context, node).processes.observe(consumer));
   return !isAppError(found) && found.instances.every(({ state }) => state !== "running");
 }

@@ -10,7 +10,6 @@ import { isClient, restartsSerially } from "../../../core/checks/nodes/consumers
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { hasReached } from "../../../core/model/observation.ts";
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";
-import { findImpairedNodes } from "../../../core/plan/common/known-defects.ts";
 import { noSuccessor } from "../../journal/derive-run.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
@@ -48,6 +47,7 @@ import {
   findRunningSuccessor,
   reportProcessState,
 } from "./replace-process.ts";
+import { isExpectedToFail, requireRestartEvidence } from "./restart-evidence.ts";
 import { restartInTurns } from "./restart-in-turns.ts";
 import { prepareUndoRestarts } from "./undo-restarts.ts";
 
@@ -178,12 +178,17 @@ async function restartOne(context: RunContext, step: RestartStep): Promise<boole
   return true;
 }
 
-/** Waits for a process to reload its files. Unless the plan expects it to hang, a check without a result is repeated for longer. */
+/**
+ * Waits for a process to reload its files. Returns why it needs a restart, or null. Unless the plan expects it to hang, a check
+ * without a result is repeated for longer.
+ * @throws AppError `step-failed` if nothing shows whether it needs a restart
+ */
 async function awaitReload(context: RunContext, step: RestartStep): Promise<FailedLiveCheck | null> {
-  const found = await awaitHealthy(context, step, step.reloadSeconds * 1000);
-  if (found?.state !== "unknown") return found;
-  const isImpaired = findImpairedNodes(context.plan, context.ports.clock.now());
-  return isImpaired(nodeOf(context, step.id)) ? found : awaitHealthy(context, step, unknownHealthMs);
+  const first = await awaitHealthy(context, step, step.reloadSeconds * 1000);
+  if (first?.state !== "unknown" || isExpectedToFail(context, step)) return first;
+  const last = await awaitHealthy(context, step, unknownHealthMs);
+  if (last?.state === "unknown") await requireRestartEvidence(context, step, last);
+  return last;
 }
 
 /**

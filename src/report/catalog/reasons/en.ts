@@ -566,6 +566,8 @@ export const reasons: ReasonWording = {
   "staged-value-missing": "the staged value no longer exists",
   "staged-value-changed": "the staged value was modified",
   "list-forbidden": (p) => `no permission to list ${p.kind}`,
+  "restart-undecided": (p) =>
+    `${p.name} was not restarted, because its health is unknown (if it hangs, restart it manually): ${p.cause}`,
   "actions-denied": (p) => `${p.user} has no permission to ${p.actions}`,
   "patch-forbidden": (p) => `no permission to patch ${p.name}`,
   "object-too-large": (p) => `${p.name} would exceed 1 MiB`,

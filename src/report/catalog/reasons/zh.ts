@@ -548,6 +548,8 @@ export const reasons: ReasonWording = {
   "staged-value-missing": "暂存的新值已不存在",
   "staged-value-changed": "暂存的新值已被修改",
   "list-forbidden": (p) => `没有列出 ${p.kind} 的权限`,
+  "restart-undecided": (p) =>
+    `无法确定 ${p.name} 的健康状况，因此未重启（如果它已卡住，请手动重启）：${p.cause}`,
   "actions-denied": (p) => `${p.user} 缺少以下权限：${p.actions}`,
   "patch-forbidden": (p) => `没有修改 ${p.name} 的权限`,
   "object-too-large": (p) => `${p.name} 将超过 1 MiB`,
