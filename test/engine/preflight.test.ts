@@ -38,7 +38,7 @@ function preflightWithout(action: string, scene: Scene): Promise<void> {
 /** Returns a scene whose preview lists the Secret that its run updates. */
 async function previewedCopy(): Promise<Scene> {
   const scene = await copyInSecret();
-  const { stages = [] } = await runPlan(scene.spawn().ports, scene.plan);
+  const { stages } = await runPlan(scene.spawn().ports, scene.plan);
   return { ...scene, plan: { ...scene.plan, preview: stages.map(({ survey }) => survey) } };
 }
 
