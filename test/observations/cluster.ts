@@ -1,6 +1,8 @@
 // Three kubeadm nodes whose files are real and whose processes are simulated. Each read goes through `Reads`.
+import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, readFileSync, rmSync } from "node:fs";
+import type { RequestListener } from "node:http";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { parseCluster } from "../../src/app/target/cluster-files.ts";
@@ -25,17 +27,20 @@ import { openProbes } from "../../src/drivers/network/probes.ts";
 import { systemTimer } from "../../src/drivers/system/system-timer.ts";
 import type { LiveNodePorts, NodeNetwork } from "../../src/engine/ports/live.ts";
 import type { NodeProcesses } from "../../src/engine/ports/node-processes.ts";
-import { type LabAuthorities, makeControlPlane } from "../../src/lab/control-plane.ts";
+import { type LabAuthorities, makeControlPlane, makeWorker } from "../../src/lab/control-plane.ts";
 import { kubeadmDefaultPorts } from "../../src/lab/lab-node.ts";
 import { choice, day, issuedAt } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
+import { makeNode } from "../support/kubelet-csrs.ts";
 import { fakeLiveScan } from "../support/live-facts.ts";
 import { https } from "../support/tls-server.ts";
 import { serveObjects } from "./fake-api.ts";
 import { cause, type Fault, type Reads, toFailingDial, toHostError } from "./reads.ts";
 
 export const members = [1, 2, 3].map((n) => ({ node: `m${n}`, address: `192.0.2.1${n}`, peerPort: 2380 }));
+const workerNode = { node: "w1", address: "192.0.2.14" };
 export const targetOptions = { environment: {}, allowLinksTo: [], choice, isMachineClock: false };
+export const loadBalancer = "new.example.internal";
 const refused = bad(foreignText("ECONNREFUSED"));
 
 export interface ClusterState {
@@ -44,6 +49,12 @@ export interface ClusterState {
   readonly stopped?: readonly string[];
   /** The files below /etc/kubernetes/pki that no node has. */
   readonly without?: readonly string[];
+  /** Registers a worker, which the cluster file lists or omits. */
+  readonly worker?: "listed" | "omitted";
+  /** Makes the nodes remote machines, whose clocks are ahead by this much. */
+  readonly clockOffsetMs?: number;
+  /** m1 has left its address, and the API endpoint leads to a ready server with the certificate of m2. */
+  readonly isCopy?: boolean;
 }
 
 interface Surroundings {
@@ -54,10 +65,17 @@ interface Surroundings {
 
 export async function makeCluster(
   { reads, authorities, objects }: Surroundings,
-  { ageDays = 0, stopped = [], without = [] }: ClusterState,
+  { ageDays = 0, stopped = [], without = [], worker, clockOffsetMs, isCopy = false }: ClusterState,
 ): Promise<Target> {
   const folder = freshFolder();
-  const nodes = members.map(({ node }) => ({ name: node, root: join(folder, node) }));
+  const machines = worker === "listed" ? [...members, workerNode] : members;
+  const nodes = machines.map(({ node }) => ({
+    name: node,
+    root: join(folder, node),
+    ...(node === workerNode.node && { roles: ["worker"] }),
+  }));
+  const served = new Map(objects);
+  if (worker) served.set("/api/v1/nodes/w1", toNodeObject(workerNode));
   const file = JSON.stringify({ apiVersion: "perennial/v1", kind: "Cluster", name: "prod", nodes });
   const target = await openCluster(parseCluster(file, join(folder, "prod.yaml")), {
     ...targetOptions,
@@ -65,9 +83,11 @@ export async function makeCluster(
     isProbed: false,
     stateDirectory: join(folder, "state"),
   });
+  const scans = new Map<string, LiveFacts>();
   const places = target.places.map(async (place, index): Promise<Place> => {
-    const { node, address } = members[index]!;
-    await makeControlPlane({
+    const { node, address } = machines[index]!;
+    const isWorker = node === workerNode.node;
+    await (isWorker ? makeWorker : makeControlPlane)({
       directory: place.root,
       node,
       address,
@@ -79,27 +99,32 @@ export async function makeCluster(
       ports: kubeadmDefaultPorts,
     });
     const pki = (name: string): string => join(place.root, "etc/kubernetes/pki", name);
-    const api = await https(null, serveObjects(objects, reads), {
-      cert: readFileSync(pki("apiserver.crt")),
-      key: readFileSync(pki("apiserver.key")),
-    });
+    const dial = isWorker ? toFailingDial(node, "denied") : await serveApi(pki, serveObjects(served, reads));
     const { live } = await fakeLiveScan(place.root, Date.now(), node);
+    scans.set(node, live);
     for (const name of without) rmSync(pki(name));
-    const dial: Dial = async () => {
-      const socket = connect({ host: api.host, port: api.port, noDelay: true });
-      await once(socket, "connect");
-      return socket;
-    };
-    const ports = simulateProcesses(reads, live, { dial, isStopped: stopped.includes(node) });
+    const ports = simulateProcesses(reads, live, {
+      dial,
+      getBackend: () => scans.get(isWorker ? "m1" : node)!,
+      isStopped: stopped.includes(node),
+      original: isCopy ? join(folder, "m2/etc/kubernetes/pki/apiserver.crt") : null,
+    });
+    const { isLocal: _, ...recorded } = withRecordedFiles(reads, place, node);
     return {
-      ...withRecordedFiles(reads, place, node),
+      ...recorded,
       canConnect: true,
+      // A local node would query the clocks of the real addresses in its kubeconfigs.
+      ...(clockOffsetMs === undefined && { isLocal: true }),
+      async clock() {
+        failIf(node, reads.begin(node, "clock", "time"));
+        return { offsetMs: clockOffsetMs ?? 0, uncertaintyMs: 0 };
+      },
       dial,
       live: async () => ports,
       async network() {
         failIf(node, reads.begin(node, "network", "addresses"));
         return {
-          held: [address, `192.0.2.11${index + 1}`],
+          held: [...(isCopy && node === "m1" ? [] : [address]), `192.0.2.11${index + 1}`],
           interfaces: [],
           defaultInterfaces: [],
           hasKubelet: true,
@@ -107,7 +132,23 @@ export async function makeCluster(
       },
     };
   });
-  return { ...target, places: await Promise.all(places) };
+  return { ...target, isMachineClock: clockOffsetMs !== undefined, places: await Promise.all(places) };
+}
+
+export function toNodeObject({ node: name, address }: typeof workerNode): Json {
+  return { metadata: { name }, status: { addresses: makeNode(name, address).addresses } };
+}
+
+async function serveApi(pki: (name: string) => string, listener: RequestListener): Promise<Dial> {
+  const { host, port } = await https(null, listener, {
+    cert: readFileSync(pki("apiserver.crt")),
+    key: readFileSync(pki("apiserver.key")),
+  });
+  return async () => {
+    const socket = connect({ host, port, noDelay: true });
+    await once(socket, "connect");
+    return socket;
+  };
 }
 
 function failIf(node: string, fault: Fault | null): void {
@@ -146,10 +187,19 @@ function withRecordedFiles(reads: Reads, place: Place, node: string): Place {
   };
 }
 
+interface Simulation {
+  readonly dial: Dial;
+  /** Returns the node to which the load balancer leads. */
+  readonly getBackend: () => LiveFacts;
+  readonly isStopped: boolean;
+  /** The path of the certificate that the original of a copied cluster presents. */
+  readonly original: string | null;
+}
+
 function simulateProcesses(
   reads: Reads,
   live: LiveFacts,
-  { dial, isStopped }: { readonly dial: Dial; readonly isStopped: boolean },
+  { dial, getBackend, isStopped, original }: Simulation,
 ): LiveNodePorts {
   const { node } = live.inventory;
   const startedAt = Date.now() + 1000;
@@ -164,7 +214,12 @@ function simulateProcesses(
     startability: async () => ({ state: "can" }),
   };
   const network: Partial<NodeNetwork> = {
-    probe: async () => ({ state: "unknown", reason: foreignText(cause) }),
+    async probe(endpoint) {
+      if (original === null) return { state: "unknown", reason: foreignText(cause) };
+      failIf(node, reads.begin(node, "address", hostPort(endpoint)));
+      if (endpoint.host === members[0]!.address) return { state: "absent" };
+      return { state: "served", der: new X509Certificate(readFileSync(original)).raw };
+    },
     canRedirect: async () => true,
   };
   return {
@@ -173,11 +228,14 @@ function simulateProcesses(
     probes: {
       async served(endpoint) {
         const fault = reads.begin(node, "served", `${hostPort(endpoint)} ${endpoint.serverName ?? ""}`);
-        return fault ? failing(fault).served(endpoint) : findServed(live, endpoint, isStopped);
+        return fault
+          ? failing(fault).served(endpoint)
+          : findServed(endpoint.port === 6443 ? getBackend() : live, endpoint, isStopped);
       },
       async checkHealth(endpoint, path) {
         const fault = reads.begin(node, "health", hostPort(endpoint));
         if (fault) return failing(fault).checkHealth(endpoint, path);
+        if (endpoint.host === loadBalancer) return null;
         return isStopped && endpoint.port === 6443 ? bad(foreignText("[-]etcd failed")) : null;
       },
     },

@@ -1,36 +1,49 @@
 // The planning of every operation in `src/app/operations`, each on a cluster on which it has something to do.
 import { writeFileSync } from "node:fs";
+import type { RequestListener } from "node:http";
 import { join } from "node:path";
 import { issueKubeconfig } from "../../src/app/operations/access/issue.ts";
 import { refreshKubeconfigs } from "../../src/app/operations/access/refresh.ts";
+import { planJob } from "../../src/app/operations/job/job.ts";
 import { planAddressChangeFor, planKubeletServingFor } from "../../src/app/operations/reconfigure/plan.ts";
 import { planRenewal } from "../../src/app/operations/renew/renewal.ts";
 import { requestCertificates } from "../../src/app/operations/renew/signing-requests.ts";
 import { planRepairFor } from "../../src/app/operations/repair/plan-repair-for.ts";
 import { previewRotation } from "../../src/app/operations/rotate/rotate.ts";
-import { openApiPlace } from "../../src/app/target/api-place.ts";
+import { type HostedConnection, openApiPlace } from "../../src/app/target/api-place.ts";
 import { openPlace, type Target } from "../../src/app/target/target.ts";
 import type { RepairTarget } from "../../src/core/model/cluster/in-cluster.ts";
 import { AppError } from "../../src/core/model/errors.ts";
+import { type RotationStage, rotationStages } from "../../src/core/model/plan/key-rotation.ts";
 import type { Plan, RenewRequest } from "../../src/core/model/plan/plan.ts";
+import { arrayOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import type { AddressRequest } from "../../src/core/plan/reconfigure/resolve-change.ts";
 import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-client.ts";
 import { makeAuthorities } from "../../src/lab/control-plane.ts";
 import { makeLeaf } from "../../src/lab/lab-issuer.ts";
+import { caTeamOf, signAll } from "../support/ca-team.ts";
 import { day, issuedAt } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { expiringIn, kubeconfig, pemFiles, secret } from "../support/hosted-objects.ts";
 import { makeKarmada } from "../support/karmada.ts";
-import { makeCsr, makeNode } from "../support/kubelet-csrs.ts";
+import { makeCsr } from "../support/kubelet-csrs.ts";
 import { expired, valid } from "../support/machine-time.ts";
 import { memoryCluster } from "../support/memory-cluster.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { base64, createWebhook, podSpec, signingRequests } from "../support/repair-objects.ts";
 import { https, servingPair } from "../support/tls-server.ts";
-import { type ClusterState, makeCluster, members, targetOptions } from "./cluster.ts";
-import { serveObjects } from "./fake-api.ts";
+import {
+  type ClusterState,
+  loadBalancer,
+  makeCluster,
+  members,
+  targetOptions,
+  toNodeObject,
+} from "./cluster.ts";
+import { serveObjects, serveSigner } from "./fake-api.ts";
 import { Reads } from "./reads.ts";
 import { listRisks } from "./risks.ts";
+import { runStagesBefore } from "./rotation.ts";
 
 /** Plans once, and returns the risks of the result. Throws to refuse. */
 export type Planner = () => Promise<readonly string[]>;
@@ -71,11 +84,7 @@ function toPod(app: string, spec: unknown, kind = "ReplicaSet") {
 async function createObjects() {
   const cluster = memoryCluster();
   const kube = cluster.client;
-  for (const { node: name, address } of members)
-    await kube.create("/api/v1/nodes", {
-      metadata: { name },
-      status: { addresses: makeNode(name, address).addresses },
-    });
+  for (const member of members) await kube.create("/api/v1/nodes", toNodeObject(member));
   await kube.create("/api/v1/namespaces/default/endpoints", {
     metadata: { name: "kubernetes" },
     subsets: [{ addresses: members.map(({ address: ip }) => ({ ip })) }],
@@ -94,8 +103,8 @@ async function createObjects() {
   return cluster.objects;
 }
 
-async function serveWithKubeconfig(served: typeof objects): Promise<string> {
-  const { port } = await https(await servingPair(authorities.ca, valid), serveObjects(served, reads));
+async function serveWithKubeconfig(listener: RequestListener): Promise<string> {
+  const { port } = await https(await servingPair(authorities.ca, valid), listener);
   const path = join(freshFolder(), "config");
   writeFileSync(path, kubeconfig(`https://127.0.0.1:${port}`, authorities.ca, client), { mode: 0o600 });
   return path;
@@ -106,7 +115,7 @@ function accept(plan: Plan): readonly string[] {
   return listRisks(plan);
 }
 
-const ask = (request: Partial<RenewRequest> = {}) => ({
+export const ask = (request: Partial<RenewRequest> = {}) => ({
   request: { ...renewRequest, ...request },
   at: Date.now(),
 });
@@ -134,7 +143,7 @@ function onNodes(
   };
 }
 
-async function hosted(): Promise<Planner> {
+export async function openHosted(deniedResource?: string): Promise<HostedConnection> {
   const karmada = await makeKarmada("helm");
   const images = {
     etcd: "etcd:3.5.16",
@@ -162,15 +171,93 @@ async function hosted(): Promise<Planner> {
         ),
       );
   }
-  const path = await serveWithKubeconfig(cluster.objects);
-  const kube = await openKubeClient({ kubeconfig: path, context: null, environment: {} });
+  const path = await serveWithKubeconfig(serveObjects(cluster.objects, reads));
+  const opened = await openKubeClient({ kubeconfig: path, context: null, environment: {} });
+  const kube: typeof opened = {
+    ...opened,
+    isAllowed: async (action) => action.resource !== deniedResource && opened.isAllowed(action),
+  };
   const place = openApiPlace({ client: kube, namespace, name: karmada.instance, live: { runtime: null } });
   const choice = { id: "karmada", params: { instance: karmada.instance } };
-  return () => renew()(openPlace(place, { ...targetOptions, choice, stateDirectory: null }));
+  const target = openPlace(place, { ...targetOptions, choice, stateDirectory: null });
+  return { target, client: kube, chosen: { namespace, name: karmada.instance, params: choice.params } };
+}
+
+async function hosted(): Promise<Planner> {
+  const { target } = await openHosted();
+  return () => renew()(target);
+}
+
+/** A Role with fewer permissions is not more careful: its Job fails while nobody watches. */
+async function job(): Promise<Planner> {
+  const connection = await openHosted();
+  return async () => {
+    const options = { image: "perennial:1", args: [], serviceAccount: null, schedule: "0 3 * * *" };
+    const { rights, cronJob } = await planJob(connection, { ...ask({ all: true }), ...options });
+    const rules = rights.flatMap((one) => arrayOrEmpty(one["rules"])).map((rule) => JSON.stringify(rule));
+    return [JSON.stringify(cronJob), rules.filter((rule) => !/eviction|budgets/.test(rule)).join()];
+  };
+}
+
+async function installSigned(): Promise<Planner> {
+  const target = await openNodes({});
+  const [team] = target.places.map(({ root }) => caTeamOf(root, "front-proxy-ca"));
+  const { request, at } = ask({ names: ["front-proxy-client"] });
+  await requestCertificates(target, request, { directory: team!.requests, at, breakLock: false });
+  signAll(team!);
+  return async () => accept((await planRenewal(target, { ...ask(), signed: team!.answers })).plan);
+}
+
+/** Plans a stage of a rotation, after the earlier ones have changed the files. */
+function rotate(stage: RotationStage, state: ClusterState = {}): () => Promise<Planner> {
+  return async () => {
+    const target = await openNodes(state);
+    const keys = ["ca", "etcd-ca"] as const;
+    await runStagesBefore(
+      target.places.map(({ root }) => root),
+      keys,
+      stage,
+    );
+    return async () => {
+      const { plan } = await previewRotation(target, {
+        request: { keys, revokesNow: false, acceptsLostKey: false },
+        finishes: stage !== "trust",
+        restartsWorkloads: false,
+        namedWorkloads: [],
+        ignored: [],
+        acceptOutage: false,
+        noSnapshot: false,
+      });
+      return [`stage ${plan?.rotation?.stage}`, ...accept(plan!)];
+    };
+  };
+}
+
+async function issueThroughCsr(): Promise<Planner> {
+  const path = await serveWithKubeconfig(serveSigner(authorities.ca, reads));
+  const selected = { is: "same", kubeconfig: { kubeconfig: path, context: null } } as const;
+  return () => issue({ ...targetOptions, kind: "node", places: [], stateDirectory: freshFolder(), selected });
+}
+
+async function issue(target: Target): ReturnType<Planner> {
+  const servers: string[] = [];
+  await issueKubeconfig(target, {
+    user: "alice",
+    groups: [],
+    hasLiteralNames: false,
+    allowsReserved: false,
+    validitySeconds: 3600,
+    isValidityExplicit: false,
+    server: undefined,
+    now: Date.now,
+    signal,
+    approve: async ({ server }) => void servers.push(server),
+  });
+  return servers;
 }
 
 async function refresh(): Promise<Planner> {
-  const [target, path] = [await openNodes({}), await serveWithKubeconfig(objects)];
+  const [target, path] = [await openNodes({}), await serveWithKubeconfig(serveObjects(objects, reads))];
   return async () => {
     const changes: string[] = [];
     await refreshKubeconfigs(target, {
@@ -195,39 +282,32 @@ async function refresh(): Promise<Planner> {
   };
 }
 
+const moves = [{ from: "192.0.2.11", to: "192.0.2.111" }];
+export const endpoint = { from: null, to: `${loadBalancer}:6443` };
+
 export const operations: Readonly<Record<string, () => Promise<Planner>>> = {
   "renew admin.conf": onNodes(renew({ names: ["admin.conf"] })),
-  "renew --all": onNodes(renew({ all: true })),
+  "renew --all": onNodes(renew({ all: true }), { worker: "listed", clockOffsetMs: 0 }),
   "renew on one node": onNodes(
     ({ places, stateDirectory }) =>
       renew()({ ...targetOptions, kind: "node", stateDirectory, places: places.slice(0, 1) }),
     { ageDays: 350 },
   ),
   "renew with a stopped member": onNodes(renew(), { ageDays: 350, stopped: ["m3"] }),
-  "renew --ca": onNodes(renew({ authorities: ["ca", "etcd-ca"] })),
+  "renew --ca": onNodes(renew({ authorities: ["ca", "etcd-ca"] }), { worker: "listed" }),
   "renew secret/shop/client": onNodes(renew({ names: ["secret/shop/client"] })),
   "renew of a hosted control plane": hosted,
   "repair of a webhook": onNodes(repair({ kind: "webhook", name: "hook" })),
   "approval of kubelet CSRs": onNodes(repair({ kind: "kubelet-csrs" })),
-  rotate: onNodes(async (target) => {
-    const { plan } = await previewRotation(target, {
-      request: { keys: ["ca", "etcd-ca"], revokesNow: false, acceptsLostKey: false },
-      finishes: false,
-      restartsWorkloads: false,
-      namedWorkloads: [],
-      ignored: [],
-      acceptOutage: false,
-      noSnapshot: false,
-    });
-    return accept(plan!);
-  }),
-  "change-address": onNodes(
-    changeAddress({ moves: [{ from: "192.0.2.11", to: "192.0.2.111" }], endpoint: null }),
+  ...Object.fromEntries(
+    rotationStages.map((stage) => [`rotate, stage ${stage}`, rotate(stage, { worker: "listed" })]),
   ),
-  "change-address --endpoint": onNodes(
-    changeAddress({ moves: [], endpoint: { from: null, to: "new.example.internal:6443" } }),
+  "change-address": onNodes(changeAddress({ moves, endpoint: null })),
+  "change-address --endpoint": onNodes(changeAddress({ moves: [], endpoint }), { worker: "listed" }),
+  "csr migrate-kubelets": onNodes(
+    async (target) => accept(await planKubeletServingFor(target, ask(), true)),
+    { worker: "listed" },
   ),
-  "csr migrate-kubelets": onNodes(async (target) => accept(await planKubeletServingFor(target, ask(), true))),
   "CSRs for an external CA": onNodes(
     async (target) => {
       const { request, at } = ask({ names: ["front-proxy-client"] });
@@ -238,25 +318,27 @@ export const operations: Readonly<Record<string, () => Promise<Planner>>> = {
       });
       return requests.map(({ slot }) => slot);
     },
-    { without: ["front-proxy-ca.key"] },
+    { without: ["front-proxy-ca.key"], clockOffsetMs: 0 },
   ),
   "kubeconfig refresh": refresh,
-  "kubeconfig issue": onNodes(async (target) => {
-    const servers: string[] = [];
-    await issueKubeconfig(target, {
-      user: "alice",
-      groups: [],
-      hasLiteralNames: false,
-      allowsReserved: false,
-      validitySeconds: 3600,
-      isValidityExplicit: false,
-      server: undefined,
-      now: Date.now,
-      signal,
-      approve: async ({ server }) => void servers.push(server),
-    });
-    return servers;
-  }),
+  "kubeconfig issue": onNodes(issue, { clockOffsetMs: 0 }),
+  "kubeconfig issue through a CSR": issueThroughCsr,
+  "csr install": installSigned,
+  job,
+};
+
+/** Operations that a guard refuses, each with a part of its refusal. */
+export const guards: Readonly<Record<string, readonly [() => Promise<Planner>, RegExp]>> = {
+  "renew with a wrong clock": [onNodes(renew({ all: true }), { clockOffsetMs: 30 * day }), /clock/],
+  "rotate without a worker": [rotate("trust", { worker: "omitted" }), /w1/],
+  "change-address without a worker": [
+    onNodes(changeAddress({ moves: [], endpoint }), { worker: "omitted" }),
+    /w1/,
+  ],
+  "change-address of a copy": [
+    onNodes(changeAddress({ moves, endpoint }), { isCopy: true, stopped: ["m1", "m2", "m3"] }),
+    /original cluster/,
+  ],
 };
 
 export const changeToClosedEndpoint = changeAddress({

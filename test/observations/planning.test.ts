@@ -7,10 +7,10 @@ import { combinations, hasAllCases } from "../support/cases.ts";
 import { setDeadlines } from "../support/deadlines.ts";
 import { isExhaustive } from "../support/release-tier.ts";
 import { closeServers } from "../support/tls-server.ts";
-import { changeToClosedEndpoint, openNodes, operations, reads, renew } from "./operations.ts";
+import { changeToClosedEndpoint, guards, openNodes, operations, reads, renew } from "./operations.ts";
 import { cause, type Fault, faults, formatRead, type Read } from "./reads.ts";
 
-const namesCause = new RegExp(`${cause}|EACCES|ECONNRESET|timed out|in time|closed|socket|is unreachable`);
+const namesCause = new RegExp(`${cause}|EACCES|ECONNRESET|timed out|in time|closed|socket`);
 
 type Selection = readonly [name: string, includes: (read: Read) => boolean];
 
@@ -19,8 +19,8 @@ function selectBy(all: readonly Read[], toKey: (read: Read) => string): readonly
 }
 
 /**
- * Returns the cases of the operation at `position`. The nodes are alike, so single reads fail on m1, which a plan prefers, and in
- * the API. Each case reads the whole cluster again, so only the release tier tries every single read in every operation.
+ * Returns the cases of the operation at `position`. The nodes are alike, so single reads fail on m1, which a plan prefers, on the
+ * worker and in the API. Each case reads the whole cluster again, so only the release tier tries every single read in every operation.
  */
 function listCases(all: readonly Read[], position: number): readonly (readonly [Selection, Fault])[] {
   const sorted = all.toSorted((a, b) => formatRead(a).localeCompare(formatRead(b)));
@@ -64,6 +64,30 @@ it.each(Object.keys(operations))("%s is never made more disruptive by a failed r
       ? [renderPlanFailure(result, "en")].filter((text) => !namesCause.test(text))
       : result.filter((risk) => !usual.includes(risk));
     if (problems.length > 0) violations.push(`${name} ${fault}: ${problems.join(", ")}`);
+  }
+  expect(violations).toEqual([]);
+});
+
+it.each(Object.keys(guards))("%s is refused whichever read fails", async (guard) => {
+  setDeadlines({ etcdRequest: 20 });
+  const [open, refusal] = guards[guard]!;
+  const plan = await open();
+  const describeResult = async (): Promise<string> => {
+    const result = await orError(plan());
+    return isAppError(result) ? renderPlanFailure(result, "en") : "planned";
+  };
+  expect(await describeResult()).toMatch(refusal);
+  const violations: string[] = [];
+  for (const [[name, includes], fault] of listCases(
+    [...reads.seen.values()],
+    Object.keys(guards).indexOf(guard),
+  )) {
+    reads.select = (read) => (includes(read) ? fault : null);
+    const text = await describeResult();
+    // If every `/readyz` hangs, a copy cannot be distinguished from a cluster without a quorum, which must stay recoverable.
+    const isLikeOutage = guard === "change-address of a copy" && name === "health" && fault === "slow";
+    if (isLikeOutage ? text !== "planned" : !refusal.test(text) && !namesCause.test(text))
+      violations.push(`${name} ${fault}: ${text}`);
   }
   expect(violations).toEqual([]);
 });

@@ -9,7 +9,16 @@ export type Fault = (typeof faults)[number];
 
 export interface Read {
   readonly node: string;
-  readonly kind: "file" | "process" | "served" | "health" | "member" | "network" | "api";
+  readonly kind:
+    | "file"
+    | "process"
+    | "served"
+    | "health"
+    | "member"
+    | "network"
+    | "api"
+    | "clock"
+    | "address";
   readonly name: string;
 }
 

@@ -655,6 +655,8 @@ export function planSamples(text: string) {
     "ends-earlier": { code: "ends-earlier", slots: [text], notAfter: at, newNotAfter: at },
     "validity-capped": { code: "validity-capped", slot: text, authority: text, notAfter: at },
     "outage-order": { code: "outage-order", hasQuorum: false, restarts: 9 },
+    "nodes-unknown": { code: "nodes-unknown", reason: foreignText(text) },
+    "budgets-unknown": { code: "budgets-unknown", reason: foreignText(text) },
     "nodes-skipped": { code: "nodes-skipped", nodes: [text] },
     "nodes-not-awaited": { code: "nodes-not-awaited", because: "not-wanted" },
     "swap-window": { code: "swap-window", consumers: [text] },

@@ -5,25 +5,23 @@ import { tryParseEndpoint } from "../../core/formats/hosts.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import { isServerEvidence } from "../../core/model/classify-error.ts";
 import { hasHealthyApiServer } from "../../core/model/cluster/live.ts";
-import type { RegisteredNode } from "../../core/model/cluster/registered-node.ts";
 import { distinct } from "../../core/model/distinct.ts";
 import { isAppError, orError } from "../../core/model/errors.ts";
 import { type Reason, isSystemCode } from "../../core/model/reason.ts";
 import { findReadinessApis } from "../../core/plan/common/readiness.ts";
 import { findServers } from "../../core/plan/copies/stages.ts";
 import { type ReconfigurationInput, refuseReconfiguration } from "../../core/plan/reconfigure/input.ts";
-import { discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
 import { discoverSettings } from "../../drivers/discovery/files/settings.ts";
-import { readStoredNodes } from "../../drivers/etcd/stored-nodes.ts";
 import { readClusterNames } from "../../drivers/kubernetes/in-cluster/read-csrs.ts";
 import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 import { tryServers } from "../target/cluster-apis.ts";
 import type { SnapshotWithFacts, Snapshot } from "./snapshot.ts";
+import { readStoredNodeNames } from "./stored-node-names.ts";
 
 /** @throws AppError `reconfiguration-refused` unless the nodes are running machines */
 export async function readSettings(
   snapshot: SnapshotWithFacts,
-): Promise<Pick<ReconfigurationInput, "nodes" | "names" | "otherNodes">> {
+): Promise<Pick<ReconfigurationInput, "nodes" | "names" | "otherNodes" | "nodeListFailure">> {
   const nodes = await inParallel(
     snapshot.nodes,
     maxConcurrentNodes,
@@ -39,13 +37,13 @@ export async function readSettings(
     },
   );
   const names = await readNames(snapshot);
-  const known = [...(names?.nodes ?? (await readNodesFromEtcd(snapshot))), ...snapshot.unread].map(
-    ({ name }) => name,
-  );
+  const registered = names?.nodes?.map(({ name }) => name) ?? (await readStoredNodeNames(snapshot));
+  const known = [...("reason" in registered ? [] : registered), ...snapshot.unread.map(({ name }) => name)];
   return {
     nodes,
     names,
     otherNodes: distinct(known).filter((name) => nodes.every(({ node }) => node !== name)),
+    ...("reason" in registered && { nodeListFailure: registered.reason }),
   };
 }
 
@@ -65,12 +63,6 @@ async function readNames({ target, facts, live, store }: SnapshotWithFacts): Pro
   if (!isAppError(names)) return names;
   if (hasFailure || isServerEvidence(names)) return null;
   throw names;
-}
-
-async function readNodesFromEtcd({ nodes }: Snapshot): Promise<readonly RegisteredNode[]> {
-  const member = nodes.find(({ live }) => live?.facts.inventory.etcd != null);
-  const database = (await member?.discovery.readHints(discoverClusterHints))?.database;
-  return (database && (await readStoredNodes(database.read))) ?? [];
 }
 
 export interface MissingAccess {

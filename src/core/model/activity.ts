@@ -3,11 +3,12 @@
 /** One exchange with a host or server. */
 type CallKind = "ssh-login" | "shell" | "connect" | "probe" | "request" | "api" | "sql" | "credential-plugin";
 
-/** A condition that is polled, or a fixed delay. */
+/** A condition that is polled, a series of reads, or a fixed delay. */
 type ConditionKind =
   | "api-server"
   | "api-object"
   | "etcd-members"
+  | "node-list"
   | "leaders"
   | "kubelets"
   | "pods"

@@ -1,4 +1,5 @@
 // The reasons why `change-address` and `csr migrate-kubelets` refuse to plan.
+import type { Reason } from "./reason.ts";
 
 export interface ReconfigurationRefusal {
   readonly why:
@@ -33,4 +34,6 @@ export interface ReconfigurationRefusal {
   readonly node: string;
   /** The address, name or file. */
   readonly name: string;
+  /** Why a read or a probe failed. */
+  readonly reason?: Reason;
 }

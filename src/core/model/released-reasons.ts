@@ -619,4 +619,5 @@ export const releasedSentences = {
   "backend-external": "Perennial does not connect to a URL or to a Service without a selector",
   "restart-undecided":
     "{name:word} was not restarted, because its health is unknown (if it hangs, restart it manually): {cause:reason}",
+  "etcd-database-unreadable": "the database file is missing, unreadable or damaged",
 } as const;

@@ -1,12 +1,14 @@
 // Reads the JSON lines that a run writes to its output file.
 import { closeSync, existsSync, fstatSync, openSync, readFileSync, readSync, statSync } from "node:fs";
 import { StringDecoder } from "node:string_decoder";
+import { decodeReasons } from "../../core/model/decode-reason.ts";
 import type { AppError } from "../../core/model/errors.ts";
 import { decodeError } from "../../core/model/plan/decode-refusal.ts";
 import type { Dependant, RotationStage } from "../../core/model/plan/key-rotation.ts";
 import type { StageOutcome } from "../../core/model/plan/stage.ts";
 import type { StoredError } from "../../core/model/run/encode-records.ts";
 import type { RunEvent } from "../../core/model/run/event.ts";
+import { prepareForDisplay } from "../../report/display-data.ts";
 import { renderEndedError, renderError } from "../../report/text/error-text.ts";
 import { rotationMessages, stageLine } from "../../report/text/plans/rotation-text.ts";
 import { decodeRunLine } from "../model/decode-records.ts";
@@ -125,7 +127,7 @@ export function parseRunOutput(text: string, targetArgs: readonly string[]): rea
   if (line.type === "rotation-stage-started")
     return [{ at, note: localize((lang) => stageLine(line.stage, lang)) }];
   if (line.type === "rotation-result") {
-    const pause = line.dependants && { dependants: describeDependants(line.dependants) };
+    const pause = line.dependants && { dependants: describeDependants(decodeReasons(line.dependants)) };
     return [{ at, result: { outcome: "succeeded", rolledBack: line.outcome === "rolled-back", ...pause } }];
   }
   if (line.type !== "result")
@@ -142,7 +144,9 @@ export function parseRunOutput(text: string, targetArgs: readonly string[]): rea
 export function describeDependants(dependants: readonly Dependant[]): readonly ShownDependant[] {
   return dependants.map((one) => ({
     name: one.name,
-    text: localize((lang) => `${one.key}: ${rotationMessages(lang).describeDependence(one)}`),
+    text: localize(
+      (lang) => `${one.key}: ${rotationMessages(lang).describeDependence(prepareForDisplay(one, lang))}`,
+    ),
   }));
 }
 

@@ -21,6 +21,8 @@ const defaultsMs = {
 
   etcdRequest: 5000,
   etcdSnapshot: 30_000,
+  /** Searching etcd's database files for Node objects. Through SSH, each page takes a round trip. */
+  etcdDatabase: 120_000,
   containerRuntime: 20_000,
   /** A connection or a statement. It is shorter than the 50 s for which InnoDB waits for a lock by default. */
   sql: 20_000,

@@ -33,6 +33,8 @@ export interface RestartRequest {
   readonly backend?: BackendRestart;
   /** Set for a hosted control plane. The caller checks its health, so the last new pod is not waited for. */
   readonly isControlPlane?: true;
+  /** Called before the first change if the disruption budgets can be neither read nor applied. */
+  readonly onUnknownBudgets?: (reason: Reason) => void;
 }
 
 export type ServiceAddress = Extract<BackendAddress, { readonly kind: "service" }>;

@@ -29,7 +29,9 @@ export function statusToJson(status: RotationStatus, tool: Tool): object {
     nextStage: next,
     isPaused,
     isRollingBack: status.isRollingBack === true,
-    dependants,
+    dependants: dependants.map((one) =>
+      one.reason ? { ...one, reason: reasonText(one.reason, "en") } : one,
+    ),
     blindSpots: blindSpots.map((spot) =>
       spot.code === "not-read" ? { ...spot, reason: reasonText(spot.reason, "en") } : spot,
     ),

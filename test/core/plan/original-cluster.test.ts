@@ -2,11 +2,13 @@
 import { beforeAll, describe, expect, it } from "vitest";
 import { hostPort } from "../../../src/core/model/cluster/live.ts";
 import type { AddressProbe } from "../../../src/core/model/cluster/moved-node.ts";
+import { bad, unknown } from "../../../src/core/model/observation.ts";
+import { foreignText, makeReason } from "../../../src/core/model/reason.ts";
 import type { NodeEndpoint } from "../../../src/core/plan/common/planned-endpoints.ts";
 import type { ReconfigurationInput } from "../../../src/core/plan/reconfigure/input.ts";
 import {
   isFromCluster,
-  isOtherServer,
+  identifyServer,
   listOldListeners,
   listUsedEndpoints,
 } from "../../../src/core/plan/reconfigure/original-cluster.ts";
@@ -58,16 +60,33 @@ describe("the search for originals", () => {
     ).toBe(false);
   });
 
+  const reason = foreignText("cause");
+  const denied = unknown(reason);
+  const silent = { ...denied, isSilent: true } as const;
+  const rejecting = unknown(makeReason("no-client-accepted", { request: "/readyz", status: 401 }));
+  const results = { ready: null, rejecting, unready: bad(reason), denied, silent };
+
   it.each([
-    { own: "m1", isOwnReady: true, isReady: true, isOther: false },
-    { own: "m1", isOwnReady: false, isReady: false, isOther: false },
-    { own: "m1", isOwnReady: false, isReady: true, isOther: true },
-    { own: "m2", isOwnReady: true, isReady: true, isOther: true },
-  ])("evaluates an endpoint with the certificate of m1: %o", ({ own, isOwnReady, isReady, isOther }) => {
-    expect(
-      isOtherServer({ probe: serve("m1/apiserver"), isReady }, [
-        { probe: serve(`${own}/apiserver`), isReady: isOwnReady },
-      ]),
-    ).toBe(isOther);
-  });
+    ["ready", "m1", "ready", { state: "own" }],
+    ["unready", "m1", "unready", { state: "own" }],
+    ["denied", "m1", "ready", { state: "own" }],
+    ["ready", "m1", "unready", { state: "other" }],
+    ["ready", "m1", "silent", { state: "other" }],
+    ["ready", "m2", "ready", { state: "other" }],
+    ["ready", "m1", "denied", denied],
+    ["denied", "m1", "unready", denied],
+    ["silent", "m1", "unready", silent],
+    ["denied", "m1", "denied", denied],
+    ["silent", "m1", "silent", { state: "own" }],
+    ["rejecting", "m1", "rejecting", { state: "own" }],
+  ] as const)(
+    "evaluates a %s endpoint with the certificate of m1, if %s is %s",
+    (seen, node, own, expected) => {
+      expect(
+        identifyServer({ probe: serve("m1/apiserver"), readiness: results[seen] }, [
+          { probe: serve(`${node}/apiserver`), readiness: results[own] },
+        ]),
+      ).toEqual(expected);
+    },
+  );
 });

@@ -9,6 +9,7 @@ import {
 } from "../../../src/drivers/kubernetes/restart/restart-workload.ts";
 import { adviseError } from "../../../src/report/catalog/errors/advice.ts";
 import { toolCommand } from "../../../src/report/tool-command.ts";
+import { refusal } from "../../support/memory-cluster.ts";
 import { restartCluster, type RestartSetup } from "../../support/restart-cluster.ts";
 
 const each = (verb: string, order = [0, 1, 2]) => order.map((uid) => `${verb} ${uid}`);
@@ -251,4 +252,26 @@ it.each([
   await restart();
   expect(objects.get(deploymentPath)).toHaveProperty("spec.strategy", expected);
   expect(objects.get(deploymentPath)).toHaveProperty("metadata.annotations", {});
+});
+
+it.each([
+  { mayEvict: true, verb: "evict", warnings: [] },
+  { mayEvict: false, verb: "delete", warnings: [expect.stringContaining("403")] },
+])("applies budgets that it may not list, or warns: $verb", async ({ mayEvict, verb, warnings }) => {
+  const { client, restart, seen } = restartCluster({
+    kind: "daemonset",
+    spec: { updateStrategy: { type: "OnDelete" } },
+  });
+  const original = { ...client };
+  vi.spyOn(client, "pages").mockImplementation((path, options) => {
+    if (path.endsWith("budgets")) throw refusal(403, path);
+    return original.pages(path, options);
+  });
+  vi.spyOn(client, "isAllowed").mockImplementation(
+    async ({ resource }) => mayEvict || resource !== "pods/eviction",
+  );
+  const reasons: string[] = [];
+  expect(await restart({ onUnknownBudgets: (reason) => void reasons.push(String(reason)) })).toBeNull();
+  expect(seen.events).toEqual(each(verb));
+  expect(reasons).toEqual(warnings);
 });

@@ -30,7 +30,12 @@ export function planAddressChangeFor(
 ): Promise<Plan> {
   return withInput(target, asked, async (input, snapshot) => {
     const change = resolveChange(input, request);
-    await refuseCopies({ ...snapshot, facts: input.facts }, change.moves, change);
+    await refuseCopies(
+      { ...snapshot, facts: input.facts },
+      change.moves,
+      change,
+      asked.acceptOutage === true,
+    );
     await checkRedirects(snapshot, change.redirects);
     // While the API is down, neither endpoint can be tested.
     if (change.endpoint === null || input.names === null) return planAddressChange(input, change, false);

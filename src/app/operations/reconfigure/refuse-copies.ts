@@ -14,8 +14,8 @@ import {
   type AddressedNode,
   type ApiSighting,
   findApiListener,
+  identifyServer,
   isFromCluster,
-  isOtherServer,
   listOldListeners,
   listUsedEndpoints,
 } from "../../../core/plan/reconfigure/original-cluster.ts";
@@ -32,12 +32,14 @@ interface Probed extends NodeEndpoint {
 
 /**
  * Probes the addresses that control-plane nodes have left, and the API endpoints that are in use after `edit`.
- * @throws AppError `reconfiguration-refused`, `tunnel-refused`
+ * @param acceptsHung whether an endpoint whose `/readyz` hangs counts as not ready
+ * @throws AppError `reconfiguration-refused`, `refused`, `tunnel-refused`
  */
 export async function refuseCopies(
   snapshot: SnapshotWithFacts,
   moves: readonly NodeMove[],
   edit: AddressChange,
+  acceptsHung: boolean,
 ): Promise<void> {
   const { facts } = snapshot;
   const nodes = await readAddresses(snapshot);
@@ -78,10 +80,25 @@ export async function refuseCopies(
       : [];
   });
   const own = await withReadiness(snapshot, await probeAll(snapshot, servers));
+  refuseOtherServers(answering, own, acceptsHung);
+}
+
+function refuseOtherServers(
+  answering: readonly (Probed & ApiSighting)[],
+  own: readonly ApiSighting[],
+  acceptsHung: boolean,
+): void {
+  const identified = answering.map((one) => ({ ...one, server: identifyServer(one, own) }));
   refuseAny(
     "endpoint-of-original",
-    answering.filter((one) => isOtherServer(one, own)),
+    identified.filter(({ server }) => server.state === "other"),
   );
+  const refusals = identified.flatMap(({ node, endpoint, server }) => {
+    if (server.state !== "unknown" || (server.isSilent && acceptsHung)) return [];
+    const { reason, isSilent: mayBeHung = false } = server;
+    return { code: "not-observed" as const, slots: [`${node}/${hostPort(endpoint)}`], reason, mayBeHung };
+  });
+  if (refusals.length > 0) throw new AppError("refused", { refusals });
 }
 
 /**
@@ -108,7 +125,8 @@ export async function refuseCopiesOfPlan(
     const { facts, unread } = snapshot;
     const missing = unread.find(({ name }) => listAffectedNodes(plan).includes(name));
     if (missing) throw missing.error;
-    if (facts !== null) await refuseCopies({ ...snapshot, facts }, moves, edit);
+    // An open run may have left the API servers without etcd, and must still be able to end.
+    if (facts !== null) await refuseCopies({ ...snapshot, facts }, moves, edit, true);
   });
 }
 
@@ -143,20 +161,22 @@ function withReadiness(
   all: readonly Probed[],
 ): Promise<readonly (Probed & ApiSighting)[]> {
   return Promise.all(
-    all.map(async (one) => ({
-      ...one,
-      isReady:
-        one.probe.state === "served" &&
-        (await findPorts(snapshot, one.node)?.probes.checkHealth(one.endpoint, "/readyz")) === null,
-    })),
+    all.map(async (one) => {
+      const probes = findPorts(snapshot, one.node)?.probes;
+      return probes && one.probe.state === "served"
+        ? { ...one, readiness: await probes.checkHealth(one.endpoint, "/readyz") }
+        : one;
+    }),
   );
 }
 
-function refuseAny(why: ReconfigurationRefusal["why"], found: readonly NodeEndpoint[]): void {
-  if (found.length === 0) return;
+function refuseAny(why: ReconfigurationRefusal["why"], found: readonly Probed[]): void {
+  const [first] = found;
+  if (first === undefined) return;
   throw refuseReconfiguration(
     why,
     distinct(found.map(({ node }) => node)).join(", "),
     distinct(found.map(({ endpoint }) => hostPort(endpoint))).join(", "),
+    first.probe.state === "unknown" ? first.probe.reason : undefined,
   );
 }

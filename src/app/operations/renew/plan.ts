@@ -150,6 +150,12 @@ export function unreachableNodes({ unread }: Snapshot): readonly ReturnType<type
   return unread.map((place) => refuseUnreachableNode(asData(place)));
 }
 
+/** Workers alone know few of a cluster's CAs and certificates. @throws AppError `refused` if no other node could be read */
+export function refuseUnreadControlPlane(snapshot: SnapshotWithFacts): void {
+  if (snapshot.unread.length > 0 && snapshot.facts.inventory.nodes.every(({ isWorker }) => isWorker))
+    throw new AppError("refused", { refusals: unreachableNodes(snapshot) });
+}
+
 function asData({ name, error }: UnreadNode): Parameters<typeof refuseUnreachableNode>[0] {
   return { node: name, reason: toFailureReason(error), error: codedError(error) };
 }

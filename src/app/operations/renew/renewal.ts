@@ -2,7 +2,7 @@
 import { isFixedByRenewal } from "../../../core/checks/fixed-by-renewal.ts";
 import type { CheckResult } from "../../../core/model/checks/check.ts";
 import type { NextStep } from "../../../core/model/checks/next-step.ts";
-import { AppError } from "../../../core/model/errors.ts";
+import { AppError, isAppError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import { withNamedSecrets, withPathsResolved } from "../../../core/plan/common/named.ts";
 import { hasChanges } from "../../../core/plan/common/steps.ts";
@@ -15,7 +15,14 @@ import { withSnapshot } from "../../snapshot/read-snapshot.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { RecentReads } from "../../target/engine-ports.ts";
 import type { Target } from "../../target/target.ts";
-import { type DraftedPlan, type PlanRequest, listPlanNeeds, planFrom, withPlanFacts } from "./plan.ts";
+import {
+  type DraftedPlan,
+  type PlanRequest,
+  listPlanNeeds,
+  planFrom,
+  refuseUnreadControlPlane,
+  withPlanFacts,
+} from "./plan.ts";
 
 export interface RenewalRequest extends PlanRequest {
   /** `next-step` accompanies a plan that is only printed, and `after-run` one that is applied. */
@@ -48,7 +55,10 @@ export function planRenewal(target: Target, asked: RenewalRequest): Promise<Plan
   return withSnapshot(target, { ...listPlanNeeds(target, asked), runs: hasStep }, async (snapshot) => {
     const whole = withPlanFacts(snapshot);
     const request = withNamedSecrets(whole.facts, withPathsResolved(whole.facts, asked.request));
-    const { plan, unwritable } = await planFrom(whole, { ...asked, request });
+    const { plan, unwritable } = await planFrom(whole, { ...asked, request }).catch((error: unknown) => {
+      if (isAppError(error, "name-unknown")) refuseUnreadControlPlane(whole);
+      throw error;
+    });
     await refuseMovedNodes(snapshot, plan);
     const isRefused = plan.refusals.length > 0;
     const advice = isRefused || asked.advice === "after-run" ? await adviseSingleNode(snapshot, plan) : {};

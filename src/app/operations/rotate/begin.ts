@@ -7,12 +7,15 @@ import { beginRotation, listRotatableKeys, oldKeySpec } from "../../../core/plan
 import { newSerial } from "../../../engine/steps/files/issuing.ts";
 import { readInputFile } from "../../read-input-file.ts";
 import { systemPorts } from "../../target/engine-ports.ts";
+import { refuseUnreadControlPlane } from "../renew/plan.ts";
 import type { StageTask } from "./plan-stage.ts";
 import type { StartRequest } from "./request.ts";
 import { refuse, type RotationSnapshot } from "./snapshot.ts";
 
-/** @throws AppError `rotation-refused` if the profile cannot rotate a requested key */
-export function resolveKeys({ facts }: RotationSnapshot, { keys }: StartRequest): readonly RotatedKeyName[] {
+/** @throws AppError `rotation-refused` if the profile cannot rotate a requested key, `refused` if only workers were read */
+export function resolveKeys(snapshot: RotationSnapshot, { keys }: StartRequest): readonly RotatedKeyName[] {
+  refuseUnreadControlPlane(snapshot);
+  const { facts } = snapshot;
   const { nodes, profile } = facts.inventory;
   const known = sharedCapabilities(nodes).storesObjects ? [] : listRotatableKeys(facts);
   if (known.length === 0) throw refuse({ why: "profile", profile: profile.id });

@@ -1,9 +1,11 @@
 // Decides the next run of a rotation from the files on the nodes (ADR 0034).
+import { distinctBy } from "../../../core/model/distinct.ts";
 import {
   rotationStages,
   type RotationStatus,
   type StageOptions,
 } from "../../../core/model/plan/key-rotation.ts";
+import { joinReasons } from "../../../core/model/reason.ts";
 import { canonicalJson } from "../../../core/plan/common/digest.ts";
 import { buildMark, pickStageOptions } from "../../../core/plan/rotation/approval.ts";
 import { listSkippedKeyFiles } from "../../../core/plan/rotation/holders.ts";
@@ -131,8 +133,17 @@ function refuseDependants({ record, next, dependants }: RotationStatus, { ignore
 }
 
 function refuseBlindSpots({ record, next, blindSpots }: RotationStatus, { ignored }: RotateOptions): void {
-  const names = listBlockingBlindSpots(record, next, blindSpots).filter((name) => !ignored.includes(name));
-  if (names.length > 0) throw refuse({ why: "not-read", stage: next, names });
+  const blocking = listBlockingBlindSpots(record, next, blindSpots).filter(
+    ({ name }) => !ignored.includes(name),
+  );
+  if (blocking.length === 0) return;
+  const reason = joinReasons(
+    distinctBy(
+      blocking.map((one) => one.reason),
+      String,
+    ),
+  );
+  throw refuse({ why: "not-read", stage: next, names: blocking.map(({ name }) => name), reason });
 }
 
 /** Node objects reveal missing nodes only while the API is readable. etcd's member count is also in its files. */

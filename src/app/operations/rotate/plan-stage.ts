@@ -11,6 +11,7 @@ import type {
 import { type Plan, type RenewRequest, defaultValiditySeconds } from "../../../core/model/plan/plan.ts";
 import type { PrivateKey } from "../../../core/pki/keys.ts";
 import { digestOfPlan } from "../../../core/plan/common/digest.ts";
+import { refuseUnobservedReaders } from "../../../core/plan/common/unknown-health.ts";
 import type { PlanFrame } from "../../../core/plan/renew/build.ts";
 import { planWithoutFiles, withKeyStages } from "../../../core/plan/rotation/api-stages.ts";
 import { buildMark } from "../../../core/plan/rotation/approval.ts";
@@ -117,7 +118,10 @@ async function draftStage(
       { ...snapshot, facts: adoptKubeletServing(facts) },
       { ...asked, request, forced, isDown },
     );
-    const marked = { ...plan, rotation: mark };
+    // Unlike a renewal, a stage cannot leave its restarts to the operator, because the next stage relies on them.
+    const refusals =
+      isDown || plan.refusals.length > 0 ? plan.refusals : refuseUnobservedReaders(snapshot.live, names);
+    const marked = { ...plan, refusals, rotation: mark };
     return { plan: { ...marked, digest: digestOfPlan(marked) }, supplied: new Map() };
   }
   // Refuse the lifetime of the later stages before the first one changes anything.

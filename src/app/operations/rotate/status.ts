@@ -1,6 +1,7 @@
 // Implements `rotate status`: the next stage of the open rotation, and what still depends on the old keys.
 import { listUserDependants } from "../../../core/checks/certificates/issued-users.ts";
 import type { RestartPreview } from "../../../core/checks/key-rotation/api-workloads.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import type {
   Dependant,
@@ -94,7 +95,11 @@ function listAbsentNodes(
 ): readonly Dependant[] {
   const known = new Set([...nodes, ...unread].map(({ name }) => name));
   const absent = [
-    ...unread.map(({ name }) => ({ name, why: "unreachable" as const })),
+    ...unread.map(({ name, error }) => ({
+      name,
+      why: "unreachable" as const,
+      reason: toFailureReason(error),
+    })),
     ...registered
       .filter((name) => !known.has(name))
       .map((name) => ({ name, why: "not-in-cluster-file" as const })),
@@ -102,7 +107,7 @@ function listAbsentNodes(
   return keys
     .slice(0, 1)
     .flatMap(({ name: key }) =>
-      absent.map(({ name, why }): Dependant => ({ kind: "node", name: `node/${name}`, key, why })),
+      absent.map(({ name, ...cause }): Dependant => ({ kind: "node", name: `node/${name}`, key, ...cause })),
     );
 }
 

@@ -2,6 +2,7 @@
 import type { Controller } from "../../model/cluster/controller.ts";
 import type { EtcdContainer, Pod } from "../../model/cluster/pod.ts";
 import { holdsData, keepsPods, type StopFirstMethod, type Workload } from "../../model/cluster/workload.ts";
+import type { Reason } from "../../model/reason.ts";
 import { allowsHandover, countStopped } from "./restart-gap.ts";
 import { chooseStopFirst } from "./stop-first.ts";
 
@@ -17,6 +18,8 @@ export interface WorkloadState {
   readonly stale: readonly Pod[];
   /** True if a disruption budget may cover a stale pod. */
   readonly hasBudget: boolean;
+  /** Why the budgets could not be listed. Set only if a restart cannot apply them either. */
+  readonly budgetFailure?: Reason;
   /** The nodes of its pods that are unreachable or that the operator has excluded. */
   readonly offlineNodes: readonly string[];
   /** True if a new pod can only run on the old pod's node. */

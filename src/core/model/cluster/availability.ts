@@ -40,7 +40,7 @@ export interface PodGroup {
   readonly spare: number;
 }
 
-/** A reason why a kubelet restart may interrupt a workload. The run continues. */
+/** A reason why a restart may interrupt a workload. The run continues. */
 export type AvailabilityWarning =
   | {
       readonly code: "only-endpoints" | "budget-exceeded" | "pods-not-ready";
@@ -48,4 +48,4 @@ export type AvailabilityWarning =
       /** The Services, budgets or pods, as `NAMESPACE/NAME`. */
       readonly names: readonly string[];
     }
-  | { readonly code: "not-read"; readonly reason: Reason };
+  | { readonly code: "not-read" | "budgets-unknown"; readonly reason: Reason };

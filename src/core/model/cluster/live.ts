@@ -161,6 +161,8 @@ export type Startability =
       readonly state: "can";
       readonly method?: "delete-pods" | "in-place" | "recreate";
       readonly hasBudget?: true;
+      /** Why the disruption budgets could not be read. The restart then ignores them. */
+      readonly budgetFailure?: Reason;
       /** Set if it is down during the restart, to protect its data volume. */
       readonly stopsFirst?: true;
     }

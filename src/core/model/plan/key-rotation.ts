@@ -128,6 +128,8 @@ export interface Dependant {
     | "signed-by-new-key"
     | "trusts-only-new-ca"
     | "holds-new-token";
+  /** Why this node could not be read. */
+  readonly reason?: Reason;
   /** Why `--restart-workloads` skips this workload, so that only `--restart NAME` restarts it. */
   readonly mustBeNamed?: NamingReason;
   /** When the kubelet will have replaced this workload's projected tokens without a restart, in ms since the epoch. */
@@ -249,7 +251,12 @@ export type RotationRefusal =
   /** During an outage, only the lost keys can be rotated. */
   | { readonly why: "lost-first"; readonly lost: readonly RotatedKeyName[] }
   /** Parts of the API could not be searched for dependants. `names` are their names for `--ignore`. */
-  | { readonly why: "not-read"; readonly stage: RotationStage; readonly names: readonly string[] }
+  | {
+      readonly why: "not-read";
+      readonly stage: RotationStage;
+      readonly names: readonly string[];
+      readonly reason?: Reason;
+    }
   /** Undoing the stage would break what depends on a new key. */
   | {
       readonly why: "new-dependants";

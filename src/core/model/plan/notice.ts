@@ -49,6 +49,10 @@ export type Notice =
   | { readonly code: "api-pauses" }
   /** Nodes of the cluster that could not be read and are skipped. */
   | { readonly code: "nodes-skipped"; readonly nodes: readonly string[] }
+  /** The API is down and etcd's database could not be read, so the plan may omit registered nodes. */
+  | { readonly code: "nodes-unknown"; readonly reason: Reason }
+  /** The user may neither list disruption budgets nor evict pods. */
+  | { readonly code: "budgets-unknown"; readonly reason: Reason }
   /**
    * Controller-managers are started without waiting for Ready nodes, because the operator disabled the wait or no API
    * server can be queried.

@@ -87,3 +87,12 @@ export function startNotices({ restartSteps }: LiveSteps, { processes }: LiveFac
     return [{ code: "process-from-record", consumer, command, recordedAt }];
   });
 }
+
+/** Returns one notice if any workload is restarted although its disruption budgets could not be read. */
+export function budgetNotices({ restartSteps }: LiveSteps, { processes }: LiveFacts): readonly Notice[] {
+  const [reason] = restartSteps.flatMap(({ consumer }) => {
+    const startability = processes.get(consumer)?.startability;
+    return startability?.state === "can" ? (startability.budgetFailure ?? []) : [];
+  });
+  return reason ? [{ code: "budgets-unknown", reason }] : [];
+}

@@ -26,7 +26,7 @@ import {
 import { buildPhase } from "./build-phase.ts";
 import { type LiveSteps, liveSteps, noLiveSteps } from "./live-steps.ts";
 import { findWrittenCopies } from "./mounted-copies.ts";
-import { refuseWithoutKubelet, startNotices, startRefusals } from "./not-startable.ts";
+import { budgetNotices, refuseWithoutKubelet, startNotices, startRefusals } from "./not-startable.ts";
 import { refuseMissingMembers, refuseUnreachableQuorum } from "./quorum-refusals.ts";
 import { type ReadinessApis, findReadinessApis, defaultMinReady } from "./readiness.ts";
 import { listStaleIssuers } from "./token-keys.ts";
@@ -87,6 +87,7 @@ export function planNodePhases(facts: Facts, input: NodesPlanInput): NodesPlan {
       ...noticesOf(cluster, part, phases),
       ...readinessNotices(facts, { cluster, part }, phases),
       ...collectFromNodes(part, live, startNotices),
+      ...collectFromNodes(part, live, budgetNotices),
     ],
     refusals: isPossible
       ? [

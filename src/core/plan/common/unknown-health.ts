@@ -74,6 +74,22 @@ export function refuseUnobserved(cluster: PlannedCluster): readonly Refusal[] {
   );
 }
 
+/** Refuses to replace `slots` if a process that reads one of them could not be found, and would keep the old certificate. */
+export function refuseUnobservedReaders(
+  live: readonly LiveFacts[],
+  slots: readonly string[],
+): readonly Refusal[] {
+  return live.flatMap(({ inventory, processes }) =>
+    inventory.processes.flatMap(({ node, consumer, isOther, reads }): readonly Refusal[] => {
+      const { state, healthFailure: failure } = processes.get(consumer) ?? {};
+      const isReader = isOther !== true && reads.some((id) => slots.includes(id));
+      return isReader && state === "unknown" && failure?.state === "unknown"
+        ? [{ code: "not-observed", slots: [`${node}/${consumer}`], reason: failure.reason, mayBeHung: false }]
+        : [];
+    }),
+  );
+}
+
 function refuseUnknownQuorum({ facts, part, isOutage }: ObservedCluster): readonly Refusal[] {
   if (isOutage || assessQuorum(facts, part) !== "unknown") return [];
   return listUnexplainedMembers(facts, part).flatMap((member): readonly Refusal[] => {

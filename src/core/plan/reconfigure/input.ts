@@ -8,6 +8,7 @@ import type { LiveFacts, ProcessSlot } from "../../model/cluster/live.ts";
 import { AppError, attempt, isAppError } from "../../model/errors.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
 import type { SettingsEdit } from "../../model/plan/reconfiguration.ts";
+import type { Reason } from "../../model/reason.ts";
 import type { ReconfigurationRefusal } from "../../model/reconfiguration-refusal.ts";
 import type { PlanFrame } from "../renew/build.ts";
 
@@ -46,14 +47,17 @@ export interface ReconfigurationInput {
   readonly names: CsrFacts | null;
   /** The nodes that are registered or in the cluster file, and were not read. */
   readonly otherNodes: readonly string[];
+  /** Why the registered nodes could not be listed, so that `otherNodes` may be incomplete. */
+  readonly nodeListFailure?: Reason;
 }
 
 export function refuseReconfiguration(
   why: ReconfigurationRefusal["why"],
   node = "",
   name = "",
+  reason?: Reason,
 ): AppError<"reconfiguration-refused"> {
-  return new AppError("reconfiguration-refused", { why, node, name });
+  return new AppError("reconfiguration-refused", { why, node, name, ...(reason && { reason }) });
 }
 
 /** @throws AppError `reconfiguration-refused`, unless the operator continues without the other nodes */

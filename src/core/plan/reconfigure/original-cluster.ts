@@ -7,7 +7,9 @@ import { type Endpoint, hostPort } from "../../model/cluster/live.ts";
 import type { AddressProbe } from "../../model/cluster/moved-node.ts";
 import { distinct, distinctBy } from "../../model/distinct.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
+import { type Failure, type Unknown, hasReached } from "../../model/observation.ts";
 import type { AddressChange, NodeMove } from "../../model/plan/reconfiguration.ts";
+import { hasReason } from "../../model/reason.ts";
 import { parseCertificate } from "../../pki/certificate.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
 import { isSignedBy } from "../../pki/verify.ts";
@@ -75,14 +77,28 @@ export function isFromCluster({ authorities }: Facts, probe: AddressProbe): bool
 
 export interface ApiSighting {
   readonly probe: AddressProbe;
-  readonly isReady: boolean;
+  /** The result of `/readyz`: null if the server is ready. Absent unless it has presented a certificate. */
+  readonly readiness?: Failure | null;
 }
 
-/** Checks whether an endpoint leads to none of the `own` API servers. A copy may present its original's certificate, but is not ready. */
-export function isOtherServer({ probe, isReady }: ApiSighting, own: readonly ApiSighting[]): boolean {
-  if (probe.state !== "served") return false;
-  const isPresented = own.some(
-    (one) => one.probe.state === "served" && sha256Hex(one.probe.der) === sha256Hex(probe.der),
-  );
-  return !isPresented || (isReady && own.every((one) => !one.isReady));
+/**
+ * Decides whether an endpoint leads to one of the `own` API servers. A copy may present its original's certificate, but is not
+ * ready. An endpoint that responds to `/readyz` like an own server counts as that server.
+ */
+export function identifyServer(
+  { probe, readiness }: ApiSighting,
+  own: readonly ApiSighting[],
+): { readonly state: "own" | "other" } | Unknown {
+  const digest = probe.state === "served" ? sha256Hex(probe.der) : null;
+  if (!own.some((one) => one.probe.state === "served" && sha256Hex(one.probe.der) === digest))
+    return { state: "other" };
+  if (readiness?.state === "bad" || own.some((one) => one.readiness === null)) return { state: "own" };
+  const unknowns = own.flatMap((one) => (one.readiness?.state === "unknown" ? one.readiness : []));
+  if (!readiness) return unknowns.find((one) => !hasReached(one)) ?? { state: "other" };
+  return unknowns.some((one) => isSameSymptom(one, readiness)) ? { state: "own" } : readiness;
+}
+
+/** During an outage, `/readyz` hangs without etcd, or rejects all clients because their certificates have expired. */
+function isSameSymptom(...both: readonly [Unknown, Unknown]): boolean {
+  return both.every(hasReached) || both.every(({ reason }) => hasReason(reason, "no-client-accepted"));
 }

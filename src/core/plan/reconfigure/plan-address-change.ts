@@ -78,16 +78,22 @@ export function planAddressChange(
   );
 
   const oldHosts = [...change.moves.map(({ from }) => from), retired ?? []].flat();
-  return completeReconfiguration(plan, phases, {
+  const affectsAll = change.endpoint !== null || change.endpointNode !== null;
+  return completeReconfiguration(affectsAll ? withNodeListNotice(plan, input) : plan, phases, {
     kind: "address",
     moves: change.moves,
     endpoint: change.endpoint,
-    skippedNodes: change.endpoint !== null || change.endpointNode !== null ? input.otherNodes : [],
+    skippedNodes: affectsAll ? input.otherNodes : [],
     keptNames: distinct(sans.flatMap(({ kept }) => kept)),
     isRepeated: edits.length === 0 && sans.every(({ added }) => added.length === 0),
     waitingKubelets: listWaitingKubelets(input, change.moves),
     leftovers: listLeftovers(input.nodes, edits, oldHosts),
   });
+}
+
+/** The list can be unknown only during an outage, which a refusal would prolong. */
+function withNodeListNotice(plan: Plan, { nodeListFailure: reason }: ReconfigurationInput): Plan {
+  return reason ? { ...plan, notices: [...plan.notices, { code: "nodes-unknown", reason }] } : plan;
 }
 
 /** Returns a node's processes with the listeners that they have after the run. */

@@ -8,6 +8,7 @@ import {
   type RotationStage,
   rotationStages,
 } from "../../model/plan/key-rotation.ts";
+import type { Reason } from "../../model/reason.ts";
 
 /** Checks whether only `rotate finish` may start a stage. With `--revoke-now`, the old CA is distrusted before the pause. */
 export function needsFinish(
@@ -88,12 +89,12 @@ export function markDisconnected(
 /** The name for `--ignore` of an API that cannot be reached. */
 export const unreadApiName = "unread/kubernetes-api";
 
-/** Returns the names for `--ignore` of the unread parts of the API that may hide a dependant which blocks the stage. */
+/** Returns the unread parts of the API that may hide a dependant which blocks the stage, with their names for `--ignore`. */
 export function listBlockingBlindSpots(
   record: Rotation,
   stage: RotationStage,
   blindSpots: readonly BlindSpot[],
-): readonly string[] {
+): readonly { readonly name: string; readonly reason: Reason }[] {
   const breaksPods = record.keys.some(
     ({ name }) =>
       name !== "front-proxy-ca" &&
@@ -103,9 +104,12 @@ export function listBlockingBlindSpots(
   const isEtcdOnly =
     !record.keys.some(({ name }) => name === "ca" || name === "sa") &&
     blindSpots.some((spot) => spot.code === "not-read" && spot.reason.code === "no-admin-kubeconfig");
-  if (!breaksPods || isEtcdOnly) return [];
+  if (isEtcdOnly) return [];
+  // A node that the cluster file lacks blocks every stage.
   return blindSpots.flatMap((spot) =>
-    spot.code === "not-read" ? [`unread/${spot.what.toLowerCase().replaceAll(/\W+/g, "-")}`] : [],
+    spot.code === "not-read" && (breaksPods || spot.what === "nodes")
+      ? [{ name: `unread/${spot.what.toLowerCase().replaceAll(/\W+/g, "-")}`, reason: spot.reason }]
+      : [],
   );
 }
 

@@ -12,6 +12,8 @@ import type { Controller } from "../../../core/model/cluster/controller.ts";
 import type { Pod } from "../../../core/model/cluster/pod.ts";
 import { formatWorkload } from "../../../core/model/cluster/workload.ts";
 import { distinct } from "../../../core/model/distinct.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
+import { isAppError, orError } from "../../../core/model/errors.ts";
 import { retiringLabel } from "../../../core/model/plan/repair.ts";
 import type { RequiredAccess } from "../../../core/plan/repair/required-access.ts";
 import type { BackendRestart, RestartRequest } from "../../../engine/ports/cluster-api.ts";
@@ -67,19 +69,28 @@ export async function readWorkloadState(
   );
   const members = { workload, controller, pods, stale };
   const [budgets, offlineNodes, staysOnNode, mayDeletePods, admits] = await Promise.all([
-    unlessForbidden(listDisruptionBudgets(client, namespace)),
+    readBudgets(client, namespace, stale),
     findOfflineNodes(client, all, skippedNodes),
     findEtcd(members).some(({ lifetime }) => lifetime === "node") && hasOneNode(client, members),
     mayChangePods(client, namespace, "delete"),
     readAdmits(client, request, members),
   ]);
-  const isCovered = budgets?.some(
-    ({ spec: { selector } }) =>
-      selector !== null && stale.some(({ labels }) => matchesSelector(selector, labels)),
-  );
+  return { ...members, ...budgets, offlineNodes, staysOnNode, mayDeletePods, admits };
+}
+
+type Budgets = Pick<WorkloadState, "hasBudget" | "budgetFailure">;
+
+/** Only a denied list is tolerated, because the Role of a Job lacks that permission unless a budget existed at its creation. */
+async function readBudgets(client: KubeClient, namespace: string, pods: readonly Pod[]): Promise<Budgets> {
+  const budgets = await orError(listDisruptionBudgets(client, namespace));
+  if (!isAppError(budgets)) {
+    const selectors = budgets.flatMap(({ spec }) => spec.selector ?? []);
+    return { hasBudget: selectors.some((one) => pods.some(({ labels }) => matchesSelector(one, labels))) };
+  }
+  if (refusalStatus(budgets) !== 403) throw budgets;
   // An eviction applies the budgets that this user cannot list.
-  const hasBudget = isCovered ?? (await mayChangePods(client, namespace, "evict"));
-  return { ...members, hasBudget, offlineNodes, staysOnNode, mayDeletePods, admits };
+  if (await mayChangePods(client, namespace, "evict")) return { hasBudget: true };
+  return { hasBudget: false, budgetFailure: toFailureReason(budgets) };
 }
 
 type PodVerb = "patch" | "delete" | "evict";

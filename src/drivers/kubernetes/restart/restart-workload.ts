@@ -54,6 +54,8 @@ export async function restartWorkload(
     if (controller === null && workload.kind !== "pod")
       return restoresService(request) ? makeReason("workload-gone") : null;
     let restart = await prepare(options, request, controller);
+    const { budgetFailure, stale } = restart.state;
+    if (budgetFailure && stale.length > 0) request.onUnknownBudgets?.(budgetFailure);
     if (!restoresService(request) && hasEarlierRollout(restart.state, request.markedAt)) {
       // If that rollout is stuck, this restart may be what it needs.
       await awaitRollout(restart);

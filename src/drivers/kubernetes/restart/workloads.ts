@@ -189,6 +189,7 @@ async function checkRestart(
   const can = {
     state: "can",
     ...(state.hasBudget && { hasBudget: true as const }),
+    ...(state.budgetFailure && { budgetFailure: state.budgetFailure }),
     ...(hasDowntime(hosted.controller) && unsafe),
   } as const;
   if (method === "rollout" || method === "handover" || method === "recreate") {

@@ -33,7 +33,11 @@ export async function restartPods(context: RunContext, request: RestartRequest):
   const { ports, lock } = context;
   await ports.failpoints.hit("workload.before-restart");
   await lock.fence();
-  const reason = await currentApi(context).restart(request);
+  const reason = await currentApi(context).restart({
+    ...request,
+    onUnknownBudgets: (cause) =>
+      context.emit({ type: "availability-warning", warning: { code: "budgets-unknown", reason: cause } }),
+  });
   await ports.failpoints.hit("workload.after-restart");
   return reason;
 }

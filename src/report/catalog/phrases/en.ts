@@ -16,7 +16,7 @@ import type { Notice } from "../../../core/model/plan/notice.ts";
 import { flags } from "../../flags.ts";
 import { formatDate, spanEn } from "../../time.ts";
 import { memberText, mostNames } from "../message-parts.ts";
-import type { MessagesOf } from "../types.ts";
+import type { MessagesOf, Worded } from "../types.ts";
 
 export type Ahead = FindingParams["clock-ahead"];
 
@@ -131,8 +131,15 @@ const dependence = {
   "holds-old-token": "has a token that the old key signed",
 };
 
-export function describeDependence({ why, isDisconnected, isUsedOutside, refreshedAt }: Dependant): string {
+export function describeDependence({
+  why,
+  isDisconnected,
+  isUsedOutside,
+  refreshedAt,
+  reason,
+}: Worded<Dependant>): string {
   const text = dependence[isDisconnected ? "disconnected" : why];
+  if (reason !== undefined) return `${text}: ${reason}`;
   if (isUsedOutside) return `${text}, and may be used outside the cluster`;
   return refreshedAt === undefined ? text : `${text}; the kubelet replaces it by ${formatDate(refreshedAt)}`;
 }

@@ -11,7 +11,7 @@ import type { LifetimeSource } from "../../../core/model/plan/lifetime.ts";
 import { flags } from "../../flags.ts";
 import { formatDateIso, spanZh } from "../../time.ts";
 import { memberText, mostNames } from "../message-parts.ts";
-import type { MessagesOf } from "../types.ts";
+import type { MessagesOf, Worded } from "../types.ts";
 import type {
   Ahead,
   kubeletServing as english,
@@ -189,8 +189,15 @@ const dependence = {
   "holds-old-token": "持有旧密钥签发的令牌",
 };
 
-export function describeDependence({ why, isDisconnected, isUsedOutside, refreshedAt }: Dependant): string {
+export function describeDependence({
+  why,
+  isDisconnected,
+  isUsedOutside,
+  refreshedAt,
+  reason,
+}: Worded<Dependant>): string {
   const text = dependence[isDisconnected ? "disconnected" : why];
+  if (reason !== undefined) return `${text}：${reason}`;
   if (isUsedOutside) return `${text}，且可能在集群之外使用`;
   return refreshedAt === undefined
     ? text

@@ -106,6 +106,10 @@ const notices: MessagesOf<Notice> = {
   "lifetime-changes": lifetimes.notice,
   "loopback-expires-first": (n) =>
     `each kube-apiserver generates an in-memory loopback certificate when it starts, and the earliest of these expires on ${formatDate(n.notAfter)}, before the new certificates: restart the API servers again before that date`,
+  "nodes-unknown": (n) =>
+    `failed to list the cluster's nodes from etcd's database (${n.reason}); any node that is not in this plan keeps the old endpoint`,
+  "budgets-unknown": (n) =>
+    `failed to read the PodDisruptionBudgets (${n.reason}), so the restarts may violate one; respecting them needs the permission to create pods/eviction`,
   "nodes-skipped": (n) =>
     `skipped because unreachable: ${n.nodes.join(", ")}; renew them later with the same command`,
   "manager-not-in-plan": () =>

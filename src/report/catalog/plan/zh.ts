@@ -132,6 +132,10 @@ export const plan: typeof english = {
     "lifetime-changes": lifetimes.notice,
     "loopback-expires-first": (n) =>
       `kube-apiserver 启动时会在内存中生成回环证书，其中最早的将于 ${date(n.notAfter)} 过期，早于新证书：请在此之前再次重启 API 服务器`,
+    "nodes-unknown": (n) =>
+      `无法从 etcd 数据库列出集群的节点（${n.reason}）；不在此计划中的节点将继续使用旧端点`,
+    "budgets-unknown": (n) =>
+      `无法读取 Pod 干扰预算（${n.reason}），重启可能违反预算；遵守预算需要 pods/eviction 的 create 权限`,
     "nodes-skipped": (n) => `无法连接、暂不处理：${n.nodes.join("、")}；之后用同一命令在这些节点上续期`,
     "manager-not-in-plan": () =>
       "本计划不包含运行发行版管理服务的节点（Manager）：它仍保存着旧证书，并会把旧证书复制到角色发生变更的节点；请把它写入集群文件（roles: [worker]）",

@@ -475,6 +475,7 @@ export const reasons: ReasonWording = {
   "program-failed": "it failed",
   "snapshot-too-short": "it is too short",
   "snapshot-checksum-mismatch": "its checksum does not match its content",
+  "etcd-database-unreadable": "the database file is missing, unreadable or damaged",
   "not-etcd-database": "it is not an etcd database",
   "read-back-differs": "the file does not match the data that was written",
   "ssh-missing": "ssh is not installed on this machine",

@@ -462,6 +462,7 @@ export const reasons: ReasonWording = {
   "program-failed": "执行失败",
   "snapshot-too-short": "长度不足",
   "snapshot-checksum-mismatch": "末尾的哈希与内容不符",
+  "etcd-database-unreadable": "数据库文件缺失、不可读或已损坏",
   "not-etcd-database": "不是 etcd 的数据库",
   "read-back-differs": "文件内容与写入的不一致",
   "ssh-missing": "本机没有 ssh",

@@ -24,7 +24,7 @@ export const reconfigurationErrorsWords = {
     },
     "reconfiguration-refused": {
       meaning: "An address change or a kubelet migration was refused before its first write.",
-      message: ({ why, node, name }) =>
+      message: ({ why, node, name, reason = "" }) =>
         ({
           "files-only": "this change needs the running nodes, but only their files are accessible",
           "not-kubeadm": `${node} does not have kubeadm's own layout`,
@@ -44,7 +44,7 @@ export const reconfigurationErrorsWords = {
           "name-unconfirmed": `${node} reports ${name}, which is neither its name nor an address of its interfaces`,
           "not-signable": `the certificate ${name} on ${node} needs the new address, but cannot be signed here`,
           "original-running": `another machine presents a certificate of this cluster at ${name}, reachable from ${node}: these nodes seem to be copies, and would disturb the running originals`,
-          "original-unknown": `cannot tell from ${node} whether an original of these nodes still runs at ${name}: the connection was not refused, but no certificate could be read`,
+          "original-unknown": `cannot tell from ${node} whether an original of these nodes still runs at ${name}: the connection was not refused, but no certificate could be read${reason && ` (${reason})`}`,
           "endpoint-of-original": `${name} leads from ${node} to an API server that has this cluster's CA but runs on none of these nodes: the kubelets would report to the original cluster`,
           "no-redirect": `etcd has no quorum, and ${node} cannot redirect its connections to ${name}`,
           "endpoint-unreachable": `${name} does not lead from ${node} to this cluster's API servers`,

@@ -21,7 +21,7 @@ export const reconfigurationErrorsWords: Translation<typeof englishWords> = {
     },
     "reconfiguration-refused": {
       meaning: "地址变更或 kubelet 迁移在首次写入前被拒绝。",
-      message: ({ why, node, name }) =>
+      message: ({ why, node, name, reason = "" }) =>
         ({
           "files-only": "此变更需要访问运行中的节点，但目前只能访问文件",
           "not-kubeadm": `${node} 不是 kubeadm 的标准布局`,
@@ -41,7 +41,7 @@ export const reconfigurationErrorsWords: Translation<typeof englishWords> = {
           "name-unconfirmed": `${node} 上报了 ${name}，它既不是节点名，也不是其网卡的地址`,
           "not-signable": `${node} 上的证书 ${name} 需要包含新地址，但无法在此签发`,
           "original-running": `另一台机器在 ${name} 上提供本集群的证书，且可从 ${node} 访问：这些节点可能是克隆机，会干扰仍在运行的原机器`,
-          "original-unknown": `无法从 ${node} 判断原机器是否仍在 ${name} 上运行：连接未被拒绝，但未能读取证书`,
+          "original-unknown": `无法从 ${node} 判断原机器是否仍在 ${name} 上运行：连接未被拒绝，但未能读取证书${reason && `（${reason}）`}`,
           "endpoint-of-original": `从 ${node} 访问 ${name} 时，到达的 API 服务器使用本集群的 CA，却不在这些节点上：kubelet 会向原集群上报状态`,
           "no-redirect": `etcd 没有法定人数，且 ${node} 无法重定向发往 ${name} 的连接`,
           "endpoint-unreachable": `从 ${node} 无法通过 ${name} 访问本集群的 API 服务器`,

@@ -15,6 +15,8 @@ export const availability = {
     `warning: the kubelet restart on ${node} may briefly mark more pods unready than these disruption budgets allow: ${names}. The pods keep running`,
   "pods-not-ready": (node: string, names: string) =>
     `warning: continuing although these pods on ${node} are not ready endpoints after the kubelet restart: ${names}. Check them with kubectl describe pod`,
+  budgetsUnknown: (reason: string) =>
+    `warning: failed to read disruption budgets (${reason}); continuing, so this restart may violate one`,
   notRead: (reason: string) =>
     `warning: failed to read pods, endpoints or disruption budgets (${reason}); continuing, so kubelet restarts may briefly interrupt Services`,
 };

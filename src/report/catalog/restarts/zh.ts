@@ -12,6 +12,7 @@ const availability: typeof english = {
     `警告：${node} 的 kubelet 重启时，被短暂标记为未就绪的 Pod 数可能超出以下干扰预算：${names}。这些 Pod 会继续运行`,
   "pods-not-ready": (node, names) =>
     `警告：kubelet 重启后，${node} 上的以下 Pod 仍未成为就绪端点，任务将继续：${names}。请用 kubectl describe pod 检查`,
+  budgetsUnknown: (reason) => `警告：无法读取干扰预算（${reason}）；任务将继续，此次重启可能违反预算`,
   notRead: (reason) =>
     `警告：无法读取 Pod、端点或干扰预算（${reason}）；任务将继续，kubelet 重启可能短暂中断 Service`,
 };

@@ -82,7 +82,7 @@ function describe(p: Worded<RotationRefusal>): string {
     case "lost-first":
       return `while the control plane's certificates are expired, only lost keys can be rotated (${p.lost.join(", ")}); nothing was changed`;
     case "not-read":
-      return `the rotation stopped before the stage ${p.stage}, because these could not be searched for users of an old key: ${p.names.join(", ")}`;
+      return `the rotation stopped before the stage ${p.stage}, because these could not be searched for users of an old key: ${p.names.join(", ")}${p.reason ? ` (${p.reason})` : ""}`;
     case "new-dependants":
       return [
         `the rollback stopped before undoing the stage ${p.stage}, because these depend on a new key:`,

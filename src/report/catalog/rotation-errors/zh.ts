@@ -83,7 +83,7 @@ function describe(p: Worded<RotationRefusal>): string {
     case "lost-first":
       return `控制平面证书过期期间，只能轮换已丢失的密钥（${p.lost.join("、")}）；未做任何更改`;
     case "not-read":
-      return `轮换在 ${p.stage} 阶段之前停止，无法检查以下内容是否仍在使用旧密钥：${p.names.join("、")}`;
+      return `轮换在 ${p.stage} 阶段之前停止，无法检查以下内容是否仍在使用旧密钥：${p.names.join("、")}${p.reason ? `（${p.reason}）` : ""}`;
     case "new-dependants":
       return [
         `回滚在撤销 ${p.stage} 阶段之前停止，以下对象依赖新密钥：`,

@@ -1,4 +1,4 @@
-// Renders the progress events about the pods of restarted kubelets.
+// Renders the progress events about the availability of pods during restarts.
 import type { RunEvent } from "../../../core/model/run/event.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor } from "../../messages.ts";
@@ -12,7 +12,7 @@ export function availabilityLine(
   const words = live.events.availability;
   if (event.type === "pods-awaited") return words.awaited(event.nodes.join(plan.comma), event.pods);
   const { warning } = event;
-  return warning.code === "not-read"
-    ? words.notRead(reasonText(warning.reason, lang))
-    : words[warning.code](warning.node, warning.names.join(plan.comma));
+  if ("names" in warning) return words[warning.code](warning.node, warning.names.join(plan.comma));
+  const describe = warning.code === "not-read" ? words.notRead : words.budgetsUnknown;
+  return describe(reasonText(warning.reason, lang));
 }

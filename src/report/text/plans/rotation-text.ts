@@ -200,7 +200,7 @@ export function statusLines(status: RotationStatus, lang: Language): readonly st
   const dependants = status.dependants.map((one) => [
     safeText(one.name),
     one.key,
-    words.describeDependence(one),
+    words.describeDependence(prepareForDisplay(one, lang)),
   ]);
   const blindSpots = prepareForDisplay(status.blindSpots, lang).map((spot) =>
     spot.code === "not-read" ? words.notRead(spot.what, spot.reason) : words.blindSpots[spot.code],

@@ -102,7 +102,9 @@ describe("an unreadable API", () => {
     [{ keys: [kept("front-proxy-ca")] }, []],
   ])("blocks the stages that can break pods: %j", (record, stages) => {
     expect(
-      rotationStages.filter((stage) => listBlockingBlindSpots(record, stage, spots).includes(unreadApiName)),
+      rotationStages.filter((stage) =>
+        listBlockingBlindSpots(record, stage, spots).some(({ name }) => name === unreadApiName),
+      ),
     ).toEqual(stages);
   });
 
