@@ -203,6 +203,8 @@ describe("the layering of imports", () => {
     expect(importers.map((file) => relative(src, file)).toSorted()).toEqual([
       // Plan files, and the errors in the output of a run.
       "core/model/plan/decode-refusal.ts",
+      // The dependants in the output of a paused rotation.
+      "daemon/commands/run-output.ts",
       // The findings in the output of a scan.
       "daemon/commands/scan-document.ts",
       "daemon/model/decode-records.ts",

@@ -22,6 +22,7 @@ import { openKubeClient } from "../../src/drivers/kubernetes/client/open-kube-cl
 import { makeAuthorities } from "../../src/lab/control-plane.ts";
 import { makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { caTeamOf, signAll } from "../support/ca-team.ts";
+import { hasAllCases } from "../support/cases.ts";
 import { day, issuedAt } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { expiringIn, kubeconfig, pemFiles, secret } from "../support/hosted-objects.ts";
@@ -300,7 +301,11 @@ export const operations: Readonly<Record<string, () => Promise<Planner>>> = {
   "repair of a webhook": onNodes(repair({ kind: "webhook", name: "hook" })),
   "approval of kubelet CSRs": onNodes(repair({ kind: "kubelet-csrs" })),
   ...Object.fromEntries(
-    rotationStages.map((stage) => [`rotate, stage ${stage}`, rotate(stage, { worker: "listed" })]),
+    // Preparing a later stage takes seconds, because it runs all earlier ones.
+    (hasAllCases ? rotationStages : rotationStages.slice(0, 1)).map((stage) => [
+      `rotate, stage ${stage}`,
+      rotate(stage, { worker: "listed" }),
+    ]),
   ),
   "change-address": onNodes(changeAddress({ moves, endpoint: null })),
   "change-address --endpoint": onNodes(changeAddress({ moves: [], endpoint }), { worker: "listed" }),
@@ -330,7 +335,8 @@ export const operations: Readonly<Record<string, () => Promise<Planner>>> = {
 /** Operations that a guard refuses, each with a part of its refusal. */
 export const guards: Readonly<Record<string, readonly [() => Promise<Planner>, RegExp]>> = {
   "renew with a wrong clock": [onNodes(renew({ all: true }), { clockOffsetMs: 30 * day }), /clock/],
-  "rotate without a worker": [rotate("trust", { worker: "omitted" }), /w1/],
+  // An unreachable API blocks only the stages that can break clients.
+  ...(hasAllCases && { "rotate without a worker": [rotate("servers", { worker: "omitted" }), /w1/] }),
   "change-address without a worker": [
     onNodes(changeAddress({ moves: [], endpoint }), { worker: "omitted" }),
     /w1/,

@@ -65,7 +65,7 @@ it.each(Object.keys(operations))("%s is never made more disruptive by a failed r
       : result.filter((risk) => !usual.includes(risk));
     if (problems.length > 0) violations.push(`${name} ${fault}: ${problems.join(", ")}`);
   }
-  expect(violations).toEqual([]);
+  expect(violations, violations.join("\n")).toEqual([]);
 });
 
 it.each(Object.keys(guards))("%s is refused whichever read fails", async (guard) => {
@@ -89,7 +89,7 @@ it.each(Object.keys(guards))("%s is refused whichever read fails", async (guard)
     if (isLikeOutage ? text !== "planned" : !refusal.test(text) && !namesCause.test(text))
       violations.push(`${name} ${fault}: ${text}`);
   }
-  expect(violations).toEqual([]);
+  expect(violations, violations.join("\n")).toEqual([]);
 });
 
 describe("a cluster whose listeners all hang", () => {
