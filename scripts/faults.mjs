@@ -30,7 +30,7 @@ export const faults = {
   "unread-webhook-is-healthy": {
     harm: "An expired webhook raises no alert if its Secret and its pods cannot be read",
     file: "src/core/checks/in-cluster/unchecked-backends.ts",
-    correct: 'isAccepted ? "info" : "warning"',
+    correct: 'isAccepted || hasReason(reason, "backend-external") ? "info" : "warning"',
     faulty: '"info"',
     test: "test/app/failing-reads.test.ts",
   },
