@@ -11,7 +11,7 @@ import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { isSignedBy } from "../../pki/verify.ts";
 import { oldAuthorityPath } from "../recreate/decide.ts";
 import { missingAuthority } from "../recreate/refusals.ts";
-import { cannotSign, locateRefusedSlot } from "../renew/refusals.ts";
+import { cannotSign, describeUnusable, locateRefusedSlot } from "../renew/refusals.ts";
 
 /** Returns the reason why a CA cannot be renewed, or null if it can. */
 export function renewalObstacle(facts: Facts, authority: AuthorityFacts): Refusal | null {
@@ -25,7 +25,7 @@ export function renewalObstacle(facts: Facts, authority: AuthorityFacts): Refusa
       reason: makeReason("with-subject", {
         subject: slot.name,
         cause:
-          certificate.state === "present" ? foreignText(certificate.state) : makeReason(certificate.state),
+          certificate.state === "present" ? foreignText(certificate.state) : describeUnusable(certificate),
       }),
     };
   const signingProblem = cannotSign(signing) ?? renamed(facts, authority);
@@ -56,7 +56,7 @@ export function renewalObstacle(facts: Facts, authority: AuthorityFacts): Refusa
     return {
       code: "authority-not-usable",
       ...locateRefusedSlot(slot, keyAt),
-      reason: makeReason("ca-key-state", { name: slot.name, state: makeReason(key.state) }),
+      reason: makeReason("ca-key-state", { name: slot.name, state: describeUnusable(key) }),
     };
   if (hasMatchingKey(signing, key)) return null;
   return {

@@ -213,6 +213,13 @@ export function linkRefusals(
     }));
 }
 
+/** Returns why a file cannot be used, with the cause of a failed read. */
+export function describeUnusable(
+  file: { readonly state: "missing" | "broken" } | { readonly state: "unreadable"; readonly reason: Reason },
+): Reason {
+  return file.state === "unreadable" ? file.reason : makeReason(file.state);
+}
+
 function isBelow(path: string, prefix: string): boolean {
   return path === prefix || path.startsWith(prefix.endsWith("/") ? prefix : `${prefix}/`);
 }
@@ -253,7 +260,7 @@ function authorityRefusals(
         reason: makeReason("with-subject", {
           subject: authority.slot.name,
           cause:
-            certificate.state === "present" ? foreignText(certificate.state) : makeReason(certificate.state),
+            certificate.state === "present" ? foreignText(certificate.state) : describeUnusable(certificate),
         }),
       },
     ];
@@ -300,7 +307,7 @@ function authorityRefusals(
       {
         code: "authority-not-usable",
         ...locateRefusedSlot(slot.slot, keyAt),
-        reason: makeReason("ca-key-state", { name: authority.slot.name, state: makeReason(key.state) }),
+        reason: makeReason("ca-key-state", { name: authority.slot.name, state: describeUnusable(key) }),
       },
     ];
   }
@@ -397,7 +404,7 @@ export function keyRefusals(slot: SlotFacts, request: RenewRequest): readonly Re
       {
         code: "key-not-usable",
         ...locateRefusedSlot(slot.slot, formatAddress(key.address)),
-        reason: makeReason(key.state),
+        reason: describeUnusable(key),
       },
     ];
   return hasMatchingKey(certificate.value.leaf, key)
