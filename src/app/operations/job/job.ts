@@ -1,5 +1,7 @@
 // Implements `job`: builds the objects with which a cluster renews a hosted control plane automatically.
+import { AppError } from "../../../core/model/errors.ts";
 import type { RenewRequest } from "../../../core/model/plan/plan.ts";
+import { refuseUnobservedReaders } from "../../../core/plan/common/unknown-health.ts";
 import { withHostedSnapshot } from "../../snapshot/hosted.ts";
 import { toolObjectName, toolSecretNames, type HostedConnection } from "../../target/api-place.ts";
 import { planFrom, listPlanNeeds, withPlanFacts } from "../renew/plan.ts";
@@ -21,10 +23,14 @@ export async function planJob(connection: HostedConnection, jobRequest: JobReque
   const { targets, cronVersion } = await withHostedSnapshot(
     connection,
     listPlanNeeds(connection.target, { request, at }),
-    async (snapshot) => ({
-      targets: findJobTargets((await planFrom(withPlanFacts(snapshot), { request })).plan, snapshot.live),
-      cronVersion: snapshot.cronVersion,
-    }),
+    async (snapshot) => {
+      const whole = withPlanFacts(snapshot);
+      // The Role would lack the permission to restart a workload that could not be read.
+      const refusals = refuseUnobservedReaders(snapshot.live, [...whole.facts.slots.keys()]);
+      if (refusals.length > 0) throw new AppError("refused", { refusals });
+      const { plan } = await planFrom(whole, { request });
+      return { targets: findJobTargets(plan, snapshot.live), cronVersion: snapshot.cronVersion };
+    },
   );
   const secrets = toolSecretNames(chosen.name);
   return jobManifests({
