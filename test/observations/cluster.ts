@@ -55,6 +55,8 @@ export interface ClusterState {
   readonly clockOffsetMs?: number;
   /** m1 has left its address, and the API endpoint leads to a ready server with the certificate of m2. */
   readonly isCopy?: boolean;
+  /** Changes the files before the processes load them. */
+  readonly prepare?: (roots: readonly string[]) => Promise<void>;
 }
 
 interface Surroundings {
@@ -65,7 +67,7 @@ interface Surroundings {
 
 export async function makeCluster(
   { reads, authorities, objects }: Surroundings,
-  { ageDays = 0, stopped = [], without = [], worker, clockOffsetMs, isCopy = false }: ClusterState,
+  { ageDays = 0, stopped = [], without = [], worker, clockOffsetMs, isCopy = false, prepare }: ClusterState,
 ): Promise<Target> {
   const folder = freshFolder();
   const machines = worker === "listed" ? [...members, workerNode] : members;
@@ -83,21 +85,26 @@ export async function makeCluster(
     isProbed: false,
     stateDirectory: join(folder, "state"),
   });
+  await Promise.all(
+    machines.map(({ node, address }) =>
+      (node === workerNode.node ? makeWorker : makeControlPlane)({
+        directory: join(folder, node),
+        node,
+        address,
+        members,
+        authorities,
+        issuedAt: issuedAt - ageDays * day,
+        keySpec: "ECDSA-P256",
+        kubernetesVersion: "1.31.0",
+        ports: kubeadmDefaultPorts,
+      }),
+    ),
+  );
+  await prepare?.(nodes.map(({ root }) => root));
   const scans = new Map<string, LiveFacts>();
   const places = target.places.map(async (place, index): Promise<Place> => {
     const { node, address } = machines[index]!;
     const isWorker = node === workerNode.node;
-    await (isWorker ? makeWorker : makeControlPlane)({
-      directory: place.root,
-      node,
-      address,
-      members,
-      authorities,
-      issuedAt: issuedAt - ageDays * day,
-      keySpec: "ECDSA-P256",
-      kubernetesVersion: "1.31.0",
-      ports: kubeadmDefaultPorts,
-    });
     const pki = (name: string): string => join(place.root, "etc/kubernetes/pki", name);
     const dial = isWorker ? toFailingDial(node, "denied") : await serveApi(pki, serveObjects(served, reads));
     const { live } = await fakeLiveScan(place.root, Date.now(), node);

@@ -212,13 +212,8 @@ async function installSigned(): Promise<Planner> {
 /** Plans a stage of a rotation, after the earlier ones have changed the files. */
 function rotate(stage: RotationStage, state: ClusterState = {}): () => Promise<Planner> {
   return async () => {
-    const target = await openNodes(state);
     const keys = ["ca", "etcd-ca"] as const;
-    await runStagesBefore(
-      target.places.map(({ root }) => root),
-      keys,
-      stage,
-    );
+    const target = await openNodes({ ...state, prepare: (roots) => runStagesBefore(roots, keys, stage) });
     return async () => {
       const { plan } = await previewRotation(target, {
         request: { keys, revokesNow: false, acceptsLostKey: false },
@@ -335,8 +330,8 @@ export const operations: Readonly<Record<string, () => Promise<Planner>>> = {
 /** Operations that a guard refuses, each with a part of its refusal. */
 export const guards: Readonly<Record<string, readonly [() => Promise<Planner>, RegExp]>> = {
   "renew with a wrong clock": [onNodes(renew({ all: true }), { clockOffsetMs: 30 * day }), /clock/],
-  // An unreachable API blocks only the stages that can break clients.
-  ...(hasAllCases && { "rotate without a worker": [rotate("servers", { worker: "omitted" }), /w1/] }),
+  "rotate without a worker": [rotate("trust", { worker: "omitted" }), /w1/],
+  ...(hasAllCases && { "a later stage without a worker": [rotate("servers", { worker: "omitted" }), /w1/] }),
   "change-address without a worker": [
     onNodes(changeAddress({ moves: [], endpoint }), { worker: "omitted" }),
     /w1/,

@@ -1,6 +1,8 @@
 // Decides the next run of a rotation from the files on the nodes (ADR 0034).
+import { hasHealthyApiServer } from "../../../core/model/cluster/live.ts";
 import { distinctBy } from "../../../core/model/distinct.ts";
 import {
+  type RotationStage,
   rotationStages,
   type RotationStatus,
   type StageOptions,
@@ -14,8 +16,10 @@ import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
 import {
   findUncoveredMembers,
   listBlockingBlindSpots,
+  listNodeBlindSpots,
   listStages,
   selectBlocking,
+  type UnreadPart,
 } from "../../../core/plan/rotation/sequence.ts";
 import type { ExecutedRun, Next } from "../operation.ts";
 import { isOutage, planFollowingRun, planRotationStage, type StageTask } from "./plan-stage.ts";
@@ -48,6 +52,8 @@ export async function findNextRun(
   const stage = rotationStages.find((one) => one === status.next || one === missed?.stage) ?? status.next;
   if (applied.includes(stage)) throw refuse({ why: "no-progress", stage });
   const canFollow = missed === null && canFollowFiles(snapshot, record);
+  if (needsApproval && canFollow && snapshot.live.some(hasHealthyApiServer))
+    refuseBlindSpots(listNodeBlindSpots(status.blindSpots), stage, options);
   const previous = rotationStages[rotationStages.indexOf(stage) - 1];
   if (previous !== undefined && canFollow && !hasFollowedFiles(done.at(-1), options)) {
     const plan = planFollowingRun(snapshot, {
@@ -63,7 +69,8 @@ export async function findNextRun(
   if (status.isPaused && !options.finishes && missed === null) return { type: "pause", status };
   refuseDependants({ ...status, next: stage }, options);
   if (stage === "trust") refuseUnknownMembers(snapshot, options);
-  if (canFollow) refuseBlindSpots(status, options);
+  if (canFollow)
+    refuseBlindSpots(listBlockingBlindSpots(record, status.next, status.blindSpots), stage, options);
   const planned = await planRotationStage(snapshot, { ...rotation, stage, missedRestarts: missed?.restarts });
   const preview = needsApproval
     ? { ...buildPreview(snapshot, rotation, status), plan: planned.plan }
@@ -132,10 +139,12 @@ function refuseDependants({ record, next, dependants }: RotationStatus, { ignore
   throw refuse({ why: "dependants", stage: next, dependants: blocking });
 }
 
-function refuseBlindSpots({ record, next, blindSpots }: RotationStatus, { ignored }: RotateOptions): void {
-  const blocking = listBlockingBlindSpots(record, next, blindSpots).filter(
-    ({ name }) => !ignored.includes(name),
-  );
+function refuseBlindSpots(
+  unread: readonly UnreadPart[],
+  stage: RotationStage,
+  { ignored }: RotateOptions,
+): void {
+  const blocking = unread.filter(({ name }) => !ignored.includes(name));
   if (blocking.length === 0) return;
   const reason = joinReasons(
     distinctBy(
@@ -143,7 +152,7 @@ function refuseBlindSpots({ record, next, blindSpots }: RotationStatus, { ignore
       String,
     ),
   );
-  throw refuse({ why: "not-read", stage: next, names: blocking.map(({ name }) => name), reason });
+  throw refuse({ why: "not-read", stage, names: blocking.map(({ name }) => name), reason });
 }
 
 /** Node objects reveal missing nodes only while the API is readable. etcd's member count is also in its files. */

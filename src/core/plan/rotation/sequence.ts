@@ -89,12 +89,34 @@ export function markDisconnected(
 /** The name for `--ignore` of an API that cannot be reached. */
 export const unreadApiName = "unread/kubernetes-api";
 
-/** Returns the unread parts of the API that may hide a dependant which blocks the stage, with their names for `--ignore`. */
+export interface UnreadPart {
+  /** The name for `--ignore`. */
+  readonly name: string;
+  readonly reason: Reason;
+}
+
+function listUnreadParts(blindSpots: readonly BlindSpot[]): readonly UnreadPart[] {
+  return blindSpots.flatMap((spot) =>
+    spot.code === "not-read"
+      ? [{ name: `unread/${spot.what.toLowerCase().replaceAll(/\W+/g, "-")}`, reason: spot.reason }]
+      : [],
+  );
+}
+
+/** Returns the failed reads that may hide a node which the cluster file lacks. */
+export function listNodeBlindSpots(blindSpots: readonly BlindSpot[]): readonly UnreadPart[] {
+  return listUnreadParts(blindSpots).filter(
+    ({ name, reason }) =>
+      [unreadApiName, "unread/nodes"].includes(name) && reason.code !== "no-admin-kubeconfig",
+  );
+}
+
+/** Returns the unread parts of the API that may hide a dependant which blocks the stage. */
 export function listBlockingBlindSpots(
   record: Rotation,
   stage: RotationStage,
   blindSpots: readonly BlindSpot[],
-): readonly { readonly name: string; readonly reason: Reason }[] {
+): readonly UnreadPart[] {
   const breaksPods = record.keys.some(
     ({ name }) =>
       name !== "front-proxy-ca" &&
@@ -106,11 +128,7 @@ export function listBlockingBlindSpots(
     blindSpots.some((spot) => spot.code === "not-read" && spot.reason.code === "no-admin-kubeconfig");
   if (isEtcdOnly) return [];
   // A node that the cluster file lacks blocks every stage.
-  return blindSpots.flatMap((spot) =>
-    spot.code === "not-read" && (breaksPods || spot.what === "nodes")
-      ? [{ name: `unread/${spot.what.toLowerCase().replaceAll(/\W+/g, "-")}`, reason: spot.reason }]
-      : [],
-  );
+  return listUnreadParts(blindSpots).filter(({ name }) => breaksPods || name === "unread/nodes");
 }
 
 type Consumers = readonly { readonly name: string; readonly members?: number }[];
