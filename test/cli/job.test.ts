@@ -23,7 +23,10 @@ function answersOf({ objects }: MemoryCluster): RequestListener {
   return (request, response) => {
     const { pathname } = new URL(request.url ?? "/", "https://api");
     const items = [...objects].filter(([path]) => path.slice(0, path.lastIndexOf("/")) === pathname);
-    const isList = /\/(?:secrets|configmaps|pods|deployments|statefulsets|daemonsets)$/.test(pathname);
+    const isList =
+      /\/(?:secrets|configmaps|pods|deployments|statefulsets|daemonsets|poddisruptionbudgets)$/.test(
+        pathname,
+      );
     const list = { kind: "List", metadata: {}, items: items.map(([, object]) => object) };
     const found =
       request.method === "POST" ? { status: { allowed: true } } : isList ? list : objects.get(pathname);
@@ -57,6 +60,9 @@ describe("perennial job", () => {
     const objects = parseAllDocuments(out).map((document) => objectOrEmpty(document.toJS()));
     expect(objects.map(({ kind }) => kind)).toEqual(
       "ServiceAccount Role RoleBinding Secret Secret Secret Secret CronJob Job".split(" "),
+    );
+    expect(objects[1]?.["rules"]).toContainEqual(
+      expect.objectContaining({ resources: ["deployments"], verbs: ["patch"] }),
     );
     const pod = objectOrEmpty(objectOrEmpty(objectOrEmpty(objects.at(-1)?.["spec"])["template"])["spec"]);
     expect(pod["containers"]).toMatchObject([
