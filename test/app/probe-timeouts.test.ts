@@ -13,8 +13,8 @@ import { neverMs, setDeadlines } from "../support/deadlines.ts";
 const issuedAt = Date.UTC(2025, 0, 1);
 const day = 86_400_000;
 
-/** Runs `plan --probe` on a node whose API server accepts connections but never responds. Returns how many it has accepted. */
-async function planning(validitySeconds: number): Promise<number> {
+/** Runs a command on a node whose API server accepts connections but never responds. Returns how many it has accepted. */
+async function countProbes(command: string, validitySeconds: number): Promise<number> {
   const directory = join(mkdtempSync(join(tmpdir(), "look-")), "m1");
   let connections = 0;
   const server = createServer((socket) => {
@@ -44,11 +44,11 @@ async function planning(validitySeconds: number): Promise<number> {
     endpoint: address,
     ports: { ...ports, apiServer: port },
   });
-  await runCli(["plan", "--root", directory, "--probe"], { now: issuedAt + day });
+  await runCli([command, "--root", directory, "--probe"], { now: issuedAt + day });
   return connections;
 }
 
-it("uses a shorter timeout for a process whose certificates have all expired", async () => {
+function shortenOtherDeadlines(): void {
   setDeadlines({
     min: neverMs,
     localClock: 50,
@@ -56,9 +56,20 @@ it("uses a shorter timeout for a process whose certificates have all expired", a
     apiOptional: 50,
     apiReady: 50,
     apiRequest: 50,
+    apiWriteCheck: 50,
   });
+}
+
+it("gives a process with expired certificates the normal timeout in verify, which reports the result", async () => {
+  shortenOtherDeadlines();
   setDeadlines({ probe: 200, expiredProbe: neverMs });
-  expect(await planning(300 * 86_400)).toBeGreaterThan(0);
+  expect(await countProbes("verify", 3600)).toBeGreaterThan(0);
+});
+
+it("uses a shorter timeout for a process whose certificates have all expired", async () => {
+  shortenOtherDeadlines();
+  setDeadlines({ probe: 200, expiredProbe: neverMs });
+  expect(await countProbes("plan", 300 * 86_400)).toBeGreaterThan(0);
   setDeadlines({ probe: neverMs, expiredProbe: 200 });
-  expect(await planning(3600)).toBeGreaterThan(0);
+  expect(await countProbes("plan", 3600)).toBeGreaterThan(0);
 });

@@ -214,7 +214,7 @@ describe.sequential("a single-host control plane", needs("lab"), () => {
   it("has its dead processes reported by verify, whose commands show their logs", async () => {
     const found = await verified();
     const codes = new Set(found.map(({ code }) => code));
-    expect([...codes].toSorted()).toEqual([
+    expect([...codes].toSorted(), JSON.stringify(found)).toEqual([
       "certificate-expired",
       "endpoint-unreachable",
       "process-down",

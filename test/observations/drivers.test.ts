@@ -1,4 +1,6 @@
 // The drivers classify what happens on real sockets.
+import { once } from "node:events";
+import { createServer } from "node:net";
 import { afterAll, expect, it } from "vitest";
 import type { Endpoint } from "../../src/core/model/cluster/live.ts";
 import { openEtcdMember } from "../../src/drivers/etcd/etcd-member.ts";
@@ -32,6 +34,24 @@ it("takes a closed port as evidence", async () => {
     "bad",
   ]);
 });
+
+it.each(["served", "checkHealth"] as const)(
+  "finds the port closed if a server exits during %s",
+  async (probe) => {
+    const [port = 0] = await freePorts(1);
+    const server = createServer((socket) => {
+      server.close();
+      socket.resetAndDestroy();
+    });
+    await once(server.listen(port, "127.0.0.1"), "listening");
+    const endpoint: Endpoint = { scheme: "https", host: "127.0.0.1", port, serverName: null };
+    const probes = openProbes();
+    const result = await (probe === "served"
+      ? probes.served(endpoint)
+      : probes.checkHealth(endpoint, "/healthz"));
+    expect(result?.state).toBe("bad");
+  },
+);
 
 it("takes a TLS alert as evidence, unless etcd may only be rejecting this client", async () => {
   const alerting = (code: number) => silent(String.fromCodePoint(21, 3, 3, 0, 2, 2, code));

@@ -100,7 +100,9 @@ async function probeNodes(stored: Snapshot, needs: Needs): Promise<Snapshot> {
     orUnread(target, needs, node.place, async () => {
       if (node.live === null || needs.live?.processes !== "probed") return node;
       const { port, facts } = node.live;
-      const found = await readLiveFacts(port, facts.inventory, hasOnlyExpiredCertificates(node.facts));
+      const usesShortTimeout =
+        needs.live.waitsForExpired === true ? () => false : hasOnlyExpiredCertificates(node.facts);
+      const found = await readLiveFacts(port, facts.inventory, usesShortTimeout);
       return { ...node, live: { port, facts: found } };
     }),
   );

@@ -129,6 +129,8 @@ function findMixedProfiles(cluster: string, parts: readonly Facts[]): AppError |
 export interface LiveNeeds {
   /** `configured` finds the processes and their listeners in the files. `probed` also queries their state. */
   readonly processes?: "configured" | "probed";
+  /** Gives the normal timeout to processes whose certificates have all expired. A plan restarts them whatever they respond. */
+  readonly waitsForExpired?: boolean;
   /** The operator's custom process commands, for all nodes. */
   readonly commands?: CommandsByProcess | undefined;
   /** The state of the etcd member on each node. */

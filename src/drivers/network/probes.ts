@@ -31,7 +31,7 @@ import { anyCertificate, readPresentedChain } from "./presented-chain.ts";
 import { classifyRequestError } from "./request-error.ts";
 
 const bodyLimit = 4096;
-const healthAttempts = 3;
+const attempts = 3;
 
 export interface ClientPair {
   readonly certificatePem: Uint8Array;
@@ -65,7 +65,7 @@ export function openProbes({
     served: (endpoint, signal) =>
       track(
         { kind: "probe", node: dial?.node, subject: `TLS ${hostPort(endpoint)}` },
-        () => served(endpoint, transport, signal),
+        async () => (await retryDropped(() => readServed(endpoint, transport, signal))).served,
         ({ state }) => state,
       ),
     checkHealth: (endpoint, path, signal) =>
@@ -84,12 +84,33 @@ function getAnonymousContext(): SecureContext {
   return (anonymousContext ??= createSecureContext({ ca: [], minVersion: "TLSv1.2" }));
 }
 
-async function served(
+interface Attempt {
+  /** The connection was closed before a response arrived. */
+  readonly isDropped?: boolean;
+}
+
+/** Repeats a probe whose connection was dropped. The next one shows whether the server has exited, or is still running. */
+async function retryDropped<T extends Attempt>(probe: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt += 1) {
+    const result = await probe();
+    if (result.isDropped !== true || attempt === attempts) return result;
+  }
+}
+
+function isDropped(error: unknown): boolean {
+  return error instanceof Error && "code" in error && (error.code === "ECONNRESET" || error.code === "EPIPE");
+}
+
+interface ServedResult extends Attempt {
+  readonly served: ServedFacts;
+}
+
+async function readServed(
   { host, port, serverName }: Endpoint,
   { deadlineMs, dial }: ProbeTransport,
   signal: AbortSignal | undefined,
-): Promise<ServedFacts> {
-  if (signal?.aborted === true) return unknown(makeReason("probe-interrupted"));
+): Promise<ServedResult> {
+  if (signal?.aborted === true) return { served: unknown(makeReason("probe-interrupted")) };
   const options: ConnectionOptions = {
     // The caller compares the certificate with the expected one.
     ...anyCertificate,
@@ -104,9 +125,9 @@ async function served(
     return await leafShown(socket, { deadline, either });
   } catch (error) {
     const isOver: boolean = signal?.aborted ?? false;
-    if (isOver) return unknown(makeReason("probe-interrupted"));
+    if (isOver) return { served: unknown(makeReason("probe-interrupted")) };
     if (!isAppError(error)) throw error;
-    return classifyRequestError(error);
+    return { served: classifyRequestError(error) };
   }
 }
 
@@ -141,15 +162,15 @@ async function reach(
 async function leafShown(
   socket: TLSSocket,
   { deadline, either }: { readonly deadline: AbortSignal; readonly either: AbortSignal },
-): Promise<ServedFacts> {
+): Promise<ServedResult> {
   // The deadline covers the whole handshake, so a server that sends bytes slowly also times out.
   const interrupt = (): void => void socket.destroy(new Error("interrupted"));
   either.addEventListener("abort", interrupt, { once: true });
   try {
     const [leaf = new Uint8Array()] = await readPresentedChain(socket);
-    return factsOf(leaf);
+    return { served: factsOf(leaf) };
   } catch (error) {
-    return classifyRequestError(error, deadline);
+    return { served: classifyRequestError(error, deadline), isDropped: isDropped(error) };
   } finally {
     either.removeEventListener("abort", interrupt);
     socket.destroy();
@@ -196,12 +217,13 @@ async function findHealthProblem(
   transport: ProbeTransport,
   signal: AbortSignal | undefined,
 ): Promise<Failure | null> {
-  let result = await checkHealth(request, transport, signal);
+  let result = await retryDropped(() => checkHealth(request, transport, signal));
   if (!result.isRejected || clients === undefined || request.endpoint.scheme !== "https")
     return result.problem;
   for await (const pair of clients()) {
     const secureContext = loadPair(pair);
-    if (secureContext !== null) result = await checkHealth({ ...request, secureContext }, transport, signal);
+    if (secureContext !== null)
+      result = await retryDropped(() => checkHealth({ ...request, secureContext }, transport, signal));
     if (!result.isRejected) break;
   }
   return result.problem;
@@ -219,29 +241,12 @@ function loadPair({ certificatePem, keyPem }: ClientPair): SecureContext | null 
   }
 }
 
-interface HealthResult {
+interface HealthResult extends Attempt {
   readonly problem: Failure | null;
   readonly isRejected: boolean;
-  /** The connection was closed before a response arrived. */
-  readonly isDropped?: boolean;
 }
 
-/**
- * Runs a health check. Retries if the connection is dropped, so that one lost connection does not cause the restart of a healthy
- * server.
- */
 async function checkHealth(
-  request: HealthRequest,
-  transport: ProbeTransport,
-  signal: AbortSignal | undefined,
-): Promise<HealthResult> {
-  for (let attempt = 1; ; attempt += 1) {
-    const result = await checkOnce(request, transport, signal);
-    if (result.isDropped !== true || attempt === healthAttempts) return result;
-  }
-}
-
-async function checkOnce(
   request: HealthRequest,
   { deadlineMs, dial }: ProbeTransport,
   signal: AbortSignal | undefined,
@@ -264,12 +269,11 @@ async function checkOnce(
     // A throttled request has run no check.
     return { problem: status === 429 ? unknown(reason) : bad(reason), isRejected: false };
   } catch (error) {
-    const isDropped = error instanceof Error && "code" in error && error.code === "ECONNRESET";
     const failure = classifyRequestError(error, deadline);
     return {
       problem: { ...failure, reason: makeReason("no-response", { request: path, cause: failure.reason }) },
       isRejected: false,
-      isDropped,
+      isDropped: isDropped(error),
     };
   }
 }

@@ -65,7 +65,7 @@ function verifyNodes(target: Target, request: VerifyRequest): Promise<VerifyResu
     at,
     runs: true,
     recreationSources: "always",
-    live: { processes: "probed", members: true },
+    live: { processes: "probed", waitsForExpired: true, members: true },
   };
   return withSnapshot(target, needs, async (snapshot) => {
     signal.throwIfAborted();
