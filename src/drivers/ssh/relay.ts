@@ -1,6 +1,6 @@
 // Connects to a host's listeners through a shell session where its SSH server does not forward the connection (ADR 0042).
 import type { Duplex } from "node:stream";
-import { AppError, isAppError } from "../../core/model/errors.ts";
+import { AppError, isAppError, orError } from "../../core/model/errors.ts";
 import type { EndpointFault } from "../../core/model/faults.ts";
 import { foreignText, makeReason } from "../../core/model/reason.ts";
 import { singleQuote } from "../../core/model/single-quote.ts";
@@ -56,6 +56,7 @@ export function withRelay(options: RelayOptions): Pick<Required<Host>, "connect"
   /** The kinds of target for which forwarding is no longer tried. sshd logs every refusal. */
   const relayed = new Set<StreamTarget["kind"]>();
   let current: Promise<Relay | null> | null = null;
+  let hasFailedToStart = false;
   const setup = { endedMs: 0, startedAt: Infinity };
   const getSetupMs = (): number => setup.endedMs + Math.max(0, performance.now() - setup.startedAt);
 
@@ -66,13 +67,20 @@ export function withRelay(options: RelayOptions): Pick<Required<Host>, "connect"
     return (await (current ?? known))?.session ?? null;
   }
 
+  async function findSession(): Promise<RelaySession | null> {
+    const session = await orError(getSession());
+    return isAppError(session) ? null : session;
+  }
+
   async function start(ended: Relay | null): Promise<Relay | null> {
     setup.startedAt = performance.now();
+    hasFailedToStart = false;
     try {
       if (ended) await stopRelay(ended);
       return await startRelay(options);
     } catch (error) {
       current = null;
+      hasFailedToStart = true;
       throw error;
     } finally {
       setup.endedMs = getSetupMs();
@@ -103,9 +111,12 @@ export function withRelay(options: RelayOptions): Pick<Required<Host>, "connect"
     rejection: AppError<"endpoint-unreachable">,
     signal?: AbortSignal,
   ): Promise<Duplex> {
-    const session = await getSession();
+    // A host may forbid the relay. It is then started again only for a port that has a listener.
+    const session = hasFailedToStart ? null : await findSession();
     if (session) return session.connect(target, signal);
     if (target.kind !== "tcp" || !(await hasOwnListener(options.sh, target))) throw rejection;
+    const restarted = await findSession();
+    if (restarted) return restarted.connect(target, signal);
     // The listener may have started since the first attempt.
     return options.forward(target, signal).catch((error: unknown) => {
       if (!isAppError(error, "endpoint-unreachable")) throw error;

@@ -1,7 +1,9 @@
 // Connections from a host whose firewall rejects the login user, but not root.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { AppError } from "../../../src/core/model/errors.ts";
@@ -28,7 +30,7 @@ async function startHost(interpreters: Record<string, string>) {
       directory: freshFolder(),
       shell: await openFrameShell({
         markerToken: generateMarkerToken(),
-        start: (code) => spawn("sh", ["-c", code], { detached: true }),
+        start: (code) => spawn("sh", ["-c", `PATH=${bin}:$PATH\n${code}`], { detached: true }),
         timeoutMs: 60_000,
         sudo: null,
       }),
@@ -50,6 +52,16 @@ describe("a connection that is rejected for the login user", () => {
     const { connect, port } = await startHost({ perl: programPath("perl") });
     expect(await text(await connect(port))).toBe("hello");
     expect(await failureOf(connect(1))).toMatchObject({ reason: "refused" });
+  });
+
+  it("shows a closed port if the relay is forbidden, without starting it for each probe", async () => {
+    const perl = join(freshFolder(), "perl");
+    writeFileSync(perl, `#!/bin/sh\n[ -z "$3" ] || echo denied | tee -a ${perl}.log >&2\n`, { mode: 0o755 });
+    const { connect, port } = await startHost({ perl });
+    expect(await failureOf(connect(1))).toMatchObject({ reason: "refused" });
+    expect(await failureOf(connect(1))).toMatchObject({ reason: "refused" });
+    expect(readFileSync(`${perl}.log`, "utf8")).toBe("denied\n");
+    expect(await failureOf(connect(port))).toMatchObject({ reason: "not-forwarded" });
   });
 
   it("is no evidence against a listening process if there is no interpreter", async () => {
