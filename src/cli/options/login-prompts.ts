@@ -13,7 +13,8 @@ export function createLoginPrompts(io: Io): LoginPrompts | null {
   if (!io.isInteractive) return null;
   let password: Promise<string> | undefined;
   return {
-    askSudoPassword: () => (password ??= io.askSecret(cliMessages(io.lang).ask.passwords.sudoOnNodes)),
+    askSudoPassword: () =>
+      (password ??= io.askSecret(cliMessages(io.lang).ask.passwords.sudoOnNodes, "sudo")),
     confirmHostKeys: (keys) => confirmHostKeys(keys, io),
   };
 }
@@ -36,8 +37,8 @@ async function confirmHostKeys(keys: readonly UnknownHostKey[], io: Io): Promise
  */
 export async function askPasswords({ askPass, askBecomePass }: NodeOptions, io: Io): Promise<Passwords> {
   const { passwords: words } = cliMessages(io.lang).ask;
-  const login = askPass === true ? await io.askSecret(words.ssh) : null;
-  const sudo = askBecomePass === true ? await io.askSecret(words.sudo(login !== null)) : null;
+  const login = askPass === true ? await io.askSecret(words.ssh, "ssh") : null;
+  const sudo = askBecomePass === true ? await io.askSecret(words.sudo(login !== null), "sudo") : null;
   return {
     ...(login === null ? {} : { sshPassword: () => Promise.resolve(login) }),
     ...(sudo === null ? {} : { sudoPassword: () => Promise.resolve(sudo === "" ? (login ?? "") : sudo) }),

@@ -39,7 +39,7 @@ export interface Io {
   /** Prompts for one line of input. Returns an empty string at the end of input. */
   prompt(question: string): Promise<string>;
   /** Prompts for one line without echo. Without a terminal, it reads the next line of standard input. */
-  askSecret(question: string): Promise<string>;
+  askSecret(question: string, kind: "ssh" | "sudo"): Promise<string>;
   readInput(): Promise<Uint8Array>;
   /** Streams standard input, which may be larger than memory. Stops early if `signal` is aborted. */
   input(): AsyncIterable<Uint8Array>;

@@ -50,9 +50,8 @@ export async function runCollect(
 /** Returns an `Io` that prompts for each password only once, although every command in the bundle reconnects to the nodes. */
 function cachePasswords(io: Io): Pick<BundleContext, "io" | "hasSudoPassword"> {
   const secrets = new Map<string, Promise<string>>();
-  const askSecret = (question: string): Promise<string> => {
-    const kind = question === cliMessages(io.lang).ask.passwords.ssh ? "ssh" : "sudo";
-    const secret = secrets.get(kind) ?? io.askSecret(question);
+  const askSecret: Io["askSecret"] = (question, kind) => {
+    const secret = secrets.get(kind) ?? io.askSecret(question, kind);
     secrets.set(kind, secret);
     return secret;
   };
