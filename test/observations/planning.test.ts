@@ -55,6 +55,10 @@ it.each(Object.keys(operations))("%s is never made more disruptive by a failed r
   const usual = await plan();
   expect(usual).not.toEqual([]);
   expect(usual).not.toContain("outage order");
+  // A file that keeps the old key or address stops working, so leaving it out is not more careful.
+  const required = /^(?:rotate|change-address)/.test(operation)
+    ? usual.filter((risk) => risk.includes("/swap/") && !risk.includes("/.kube/"))
+    : [];
   const cases = listCases([...reads.seen.values()], Object.keys(operations).indexOf(operation));
   const violations: string[] = [];
   for (const [[name, includes], fault] of cases) {
@@ -62,7 +66,10 @@ it.each(Object.keys(operations))("%s is never made more disruptive by a failed r
     const result = await orError(plan());
     const problems = isAppError(result)
       ? [renderPlanFailure(result, "en")].filter((text) => !namesCause.test(text))
-      : result.filter((risk) => !usual.includes(risk));
+      : [
+          ...result.filter((risk) => !usual.includes(risk)),
+          ...required.filter((write) => !result.includes(write)).map((write) => `omits ${write}`),
+        ];
     if (problems.length > 0) violations.push(`${name} ${fault}: ${problems.join(", ")}`);
   }
   expect(violations, violations.join("\n")).toEqual([]);

@@ -35,6 +35,8 @@ function listStepRisks(step: Step): readonly string[] {
   if (step.kind === "gate") return when(step.demand !== "stable", `${step.id} is weak`);
   if (step.kind === "snapshot") return when(step.isCopy === true, "cold copy");
   if (["prove", "prove-live", "ready", "back-up", "drain"].includes(step.kind)) return [];
+  // The kubelet's certificate file is named after the kubeconfig that refers to it, if that can be read.
+  if (step.kind === "issue") return [step.id.replace("/kubelet-client", "/kubelet.conf")];
   // Any node can send a request to the API.
   return ["apis" in step ? step.id.replace(/^m\d/, "") : step.id];
 }

@@ -9,6 +9,7 @@ import { distinct } from "../../core/model/distinct.ts";
 import { isAppError, orError } from "../../core/model/errors.ts";
 import { type Reason, isSystemCode } from "../../core/model/reason.ts";
 import { findReadinessApis } from "../../core/plan/common/readiness.ts";
+import { refuseUnreadFiles } from "../../core/plan/common/unread-files.ts";
 import { findServers } from "../../core/plan/copies/stages.ts";
 import { type ReconfigurationInput, refuseReconfiguration } from "../../core/plan/reconfigure/input.ts";
 import { discoverSettings } from "../../drivers/discovery/files/settings.ts";
@@ -18,7 +19,7 @@ import { tryServers } from "../target/cluster-apis.ts";
 import type { SnapshotWithFacts, Snapshot } from "./snapshot.ts";
 import { readStoredNodeNames } from "./stored-node-names.ts";
 
-/** @throws AppError `reconfiguration-refused` unless the nodes are running machines */
+/** @throws AppError `reconfiguration-refused` unless the nodes are running machines; `refused` if a file cannot be read */
 export async function readSettings(
   snapshot: SnapshotWithFacts,
 ): Promise<Pick<ReconfigurationInput, "nodes" | "names" | "otherNodes" | "nodeListFailure">> {
@@ -36,6 +37,7 @@ export async function readSettings(
       };
     },
   );
+  refuseUnreadFiles(nodes.flatMap(({ unread }) => unread));
   const names = await readNames(snapshot);
   const registered = names?.nodes?.map(({ name }) => name) ?? (await readStoredNodeNames(snapshot));
   const known = [...("reason" in registered ? [] : registered), ...snapshot.unread.map(({ name }) => name)];

@@ -2,7 +2,7 @@
 import { AppError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
 import type { Redirect } from "../../../core/model/plan/reconfiguration.ts";
-import { refuseForbidden } from "../../../core/plan/common/forbidden-files.ts";
+import { listUnreadFiles, refuseUnreadFiles } from "../../../core/plan/common/unread-files.ts";
 import { type ReconfigurationInput, refuseReconfiguration } from "../../../core/plan/reconfigure/input.ts";
 import { planAddressChange } from "../../../core/plan/reconfigure/plan-address-change.ts";
 import { planKubeletServing } from "../../../core/plan/reconfigure/plan-kubelet-serving.ts";
@@ -72,7 +72,7 @@ async function withInput(
     if (read.unread.length > 0 && asked.skipsUnreachable !== true)
       throw new AppError("refused", { refusals: unreachableNodes(read) });
     const snapshot = withPlanFacts(read);
-    refuseForbidden(snapshot.facts, "admin.conf");
+    refuseUnreadFiles(listUnreadFiles(snapshot.facts));
     // A certificate is renewed along the way only if the run could not succeed with it.
     const request = { ...withConfiguredValidity(asked.request, snapshot), withinSeconds: 0 };
     const frame = buildFrame(snapshot, asked);

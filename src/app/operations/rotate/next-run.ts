@@ -10,6 +10,7 @@ import {
 import { joinReasons } from "../../../core/model/reason.ts";
 import { canonicalJson } from "../../../core/plan/common/digest.ts";
 import { buildMark, pickStageOptions } from "../../../core/plan/rotation/approval.ts";
+import { refuseUncheckedFiles } from "../../../core/plan/rotation/damage.ts";
 import { listSkippedKeyFiles } from "../../../core/plan/rotation/holders.ts";
 import { listExpiredLeaves } from "../../../core/plan/rotation/outage.ts";
 import type { RotationPreview } from "../../../core/plan/rotation/preview.ts";
@@ -39,6 +40,7 @@ export async function findNextRun(
 ): Promise<Next<RotationPreview, RotationStatus>> {
   const { record } = requested;
   refuseOtherRotation(snapshot, record);
+  refuseUncheckedFiles(snapshot.facts, requested.options.ignored);
   if (needsApproval) refuseUnavailable(snapshot, requested);
   const status = await surveyRotation(snapshot, record, requested.options);
   const approvedLeaves = needsApproval
@@ -53,7 +55,7 @@ export async function findNextRun(
   if (applied.includes(stage)) throw refuse({ why: "no-progress", stage });
   const canFollow = missed === null && canFollowFiles(snapshot, record);
   if (needsApproval && canFollow && snapshot.live.some(hasHealthyApiServer))
-    refuseBlindSpots(listNodeBlindSpots(status.blindSpots), stage, options);
+    refuseBlindSpots(listNodeBlindSpots(status.blindSpots, { expectsApi: true }), stage, options);
   const previous = rotationStages[rotationStages.indexOf(stage) - 1];
   if (previous !== undefined && canFollow && !hasFollowedFiles(done.at(-1), options)) {
     const plan = planFollowingRun(snapshot, {

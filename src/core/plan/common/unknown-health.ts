@@ -13,6 +13,7 @@ import type { LiveFacts, ProcessSlot } from "../../model/cluster/live.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
 import { type ClusterPlanInput, mayBeHung } from "./arrange.ts";
 import type { LiveSteps } from "./live-steps.ts";
+import { listUnreadManifests, toUnreadRefusal } from "./unread-files.ts";
 
 export interface ObservedCluster {
   readonly facts: Facts;
@@ -59,7 +60,13 @@ export function findHungProcesses(
 export function refuseUnobserved(cluster: PlannedCluster): readonly Refusal[] {
   const members = refuseUnknownQuorum(cluster);
   if (members.length > 0) return members;
-  return cluster.part.live.flatMap((live) =>
+  const { facts, part } = cluster;
+  const working = part.live.flatMap((live) => (hasFailedServer(facts, live) ? [] : live.inventory.node));
+  const manifests = facts.inventory.nodes
+    .filter(({ node }) => working.includes(node))
+    .flatMap(listUnreadManifests);
+  if (manifests.length > 0 && restartsWorkingPods(cluster)) return manifests.map(toUnreadRefusal);
+  return part.live.flatMap((live) =>
     live.inventory.processes.flatMap((component): readonly Refusal[] => {
       const { node, consumer, isOther } = component;
       const { state, healthFailure: failure } = live.processes.get(consumer) ?? {};
@@ -105,15 +112,16 @@ function refuseUnknownQuorum({ facts, part, isOutage }: ObservedCluster): readon
  * A process that cannot be found is left for the operator to restart. That is unsafe for a forced restart, and if the run restarts other
  * pods of a working control plane: it could stop etcd without draining its API server.
  */
-function needsState(
-  { part, steps, forced, isOutage }: PlannedCluster,
-  { node, consumer, manifest }: ProcessSlot,
-): boolean {
-  if (forced.some((one) => one.node === node && one.consumer === consumer)) return true;
+function needsState(cluster: PlannedCluster, { node, consumer, manifest }: ProcessSlot): boolean {
+  if (cluster.forced.some((one) => one.node === node && one.consumer === consumer)) return true;
+  return manifest !== null && restartsWorkingPods(cluster);
+}
+
+function restartsWorkingPods({ part, steps, isOutage }: PlannedCluster): boolean {
   const restartsPods = part.live
     .flatMap(({ inventory }) => inventory.processes)
     .some((one) => one.manifest !== null && hasRestartStep(steps, one));
-  return manifest !== null && restartsPods && !isOutage;
+  return restartsPods && !isOutage;
 }
 
 /** A restart step checks its process again, and a recovery must not wait for the processes that hang because of the outage. */

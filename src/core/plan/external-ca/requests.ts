@@ -11,6 +11,7 @@ import { formatKeySpec, readKeySpec, parseKeySpec } from "../../pki/keys.ts";
 import { repairNameStrings } from "../../pki/names.ts";
 import { requestedExtensions } from "../../pki/renew-extensions.ts";
 import { isNamed } from "../common/named.ts";
+import { toUnreadRefusal } from "../common/unread-files.ts";
 import { namesToAdd, toPkiCorrection, withCorrection } from "../renew/corrections.ts";
 import {
   keyRefusals,
@@ -119,6 +120,8 @@ function namedWithKeyHere(facts: Facts, request: RenewRequest): readonly Refusal
     const isRenewable = isIssued(slot.slot);
     if (!isRenewable || !isNamed(slot.slot, request) || !authority || isExternallyManaged(authority))
       return [];
+    const unread = [authority.certificate, authority.key].find((file) => file.state === "unreadable");
+    if (unread) return [toUnreadRefusal(unread)];
     return [{ code: "authority-key-here", ...locateRefusedSlot(slot.slot), authority: authority.slot.name }];
   });
 }

@@ -10,6 +10,7 @@ import type { RenewRequest } from "../../model/plan/plan.ts";
 import type { SettingsEdit } from "../../model/plan/reconfiguration.ts";
 import type { Reason } from "../../model/reason.ts";
 import type { ReconfigurationRefusal } from "../../model/reconfiguration-refusal.ts";
+import type { UnreadFile } from "../common/unread-files.ts";
 import type { PlanFrame } from "../renew/build.ts";
 
 export interface SettingsFile {
@@ -22,6 +23,8 @@ export interface SettingsFile {
 export interface NodeSettings {
   readonly node: NodeName;
   readonly files: readonly SettingsFile[];
+  /** The kubelet's files that could not be read. */
+  readonly unread: readonly UnreadFile[];
   /** The addresses in the kubelet's `--node-ip`. */
   readonly nodeIps: readonly string[];
   /** The addresses with which the node's API server and etcd member are configured. */

@@ -12,6 +12,7 @@ import { distinct } from "../../model/distinct.ts";
 import { AppError } from "../../model/errors.ts";
 import type { RotatedKey, RotationRecord } from "../../model/plan/key-rotation.ts";
 import type { RunId } from "../../model/run/run-state.ts";
+import { listUnreadFiles, refuseUnreadFiles } from "../common/unread-files.ts";
 import type { StageChanges } from "./changes.ts";
 import type { StageProgress } from "./stage-progress.ts";
 
@@ -25,6 +26,17 @@ type Scope = Pick<RotationRecord, "keys"> & { readonly ignored?: readonly string
  */
 export function refuseDamagedFiles(facts: Facts, scope: Scope): void {
   refuse(listBlockingFiles(facts, scope));
+}
+
+/**
+ * Refuses a rotation that would leave the old keys in a file that it cannot read. Damaged files have their own refusal.
+ * @throws AppError `refused`
+ */
+export function refuseUncheckedFiles(facts: Facts, ignored: readonly string[]): void {
+  const unread = listUnreadFiles(facts);
+  if (unread.length === 0) return;
+  const excluded = new Set([...ignored, ...listDamagedFiles(facts).map(formatName)]);
+  refuseUnreadFiles(unread.filter((file) => !excluded.has(formatName(file))));
 }
 
 /**
@@ -80,7 +92,7 @@ function refuse(damaged: readonly DamagedFile[], openRun?: RunId): void {
   throw new AppError("rotation-refused", { why: "damaged-files", files, ...(openRun && { openRun }) });
 }
 
-function formatName({ address }: DamagedFile): string {
+function formatName({ address }: Pick<DamagedFile, "address">): string {
   return `${address.node}:${address.path}`;
 }
 

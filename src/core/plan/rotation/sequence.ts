@@ -103,11 +103,18 @@ function listUnreadParts(blindSpots: readonly BlindSpot[]): readonly UnreadPart[
   );
 }
 
-/** Returns the failed reads that may hide a node which the cluster file lacks. */
-export function listNodeBlindSpots(blindSpots: readonly BlindSpot[]): readonly UnreadPart[] {
+/**
+ * Returns the failed reads that may hide a node which the cluster file lacks. Such a node blocks every stage.
+ * @param expectsApi whether an API that could not be read at all counts too
+ */
+export function listNodeBlindSpots(
+  blindSpots: readonly BlindSpot[],
+  { expectsApi = false } = {},
+): readonly UnreadPart[] {
   return listUnreadParts(blindSpots).filter(
     ({ name, reason }) =>
-      [unreadApiName, "unread/nodes"].includes(name) && reason.code !== "no-admin-kubeconfig",
+      (name === "unread/nodes" || (expectsApi && name === unreadApiName)) &&
+      reason.code !== "no-admin-kubeconfig",
   );
 }
 
@@ -127,8 +134,7 @@ export function listBlockingBlindSpots(
     !record.keys.some(({ name }) => name === "ca" || name === "sa") &&
     blindSpots.some((spot) => spot.code === "not-read" && spot.reason.code === "no-admin-kubeconfig");
   if (isEtcdOnly) return [];
-  // A node that the cluster file lacks blocks every stage.
-  return listUnreadParts(blindSpots).filter(({ name }) => breaksPods || name === "unread/nodes");
+  return breaksPods ? listUnreadParts(blindSpots) : listNodeBlindSpots(blindSpots);
 }
 
 type Consumers = readonly { readonly name: string; readonly members?: number }[];

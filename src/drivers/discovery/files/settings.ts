@@ -42,13 +42,16 @@ export async function discoverSettings(
         ? [{ role, object: found.facts, text: Buffer.from(found.bytes).toString() }]
         : [],
     );
+  const configFiles = [kubelet.source, ...kubelet.fieldSources.values()];
+  const flagFiles = await listFlagFiles(view, kubelet);
+  const readings = await Promise.all([...configFiles, ...flagFiles].map((path) => view.read(path)));
   const files = await Promise.all([
     read(
       "manifest",
       [...pods.values(), ...others].map(({ manifest }) => manifest),
     ),
-    read("kubelet-config", [kubelet.source, ...kubelet.fieldSources.values()]),
-    read("kubelet-flags", await listFlagFiles(view, kubelet)),
+    read("kubelet-config", configFiles),
+    read("kubelet-flags", flagFiles),
     read("other", otherFiles),
   ]);
   const readFlag = (component: string, flag: string): readonly string[] => {
@@ -63,6 +66,7 @@ export async function discoverSettings(
   return {
     node: view.node,
     files: files.flat(),
+    unread: readings.filter((reading) => reading.state === "unreadable"),
     nodeIps: toAddresses(kubelet.flags.get("node-ip")?.split(",") ?? []),
     serverAddresses: toAddresses(servers),
     rotatedServing: expandPathTemplate({ profile, params }, profile.kubelet.rotatedServing),

@@ -1,0 +1,41 @@
+// An unreadable file must not drop a write, a drain or a snapshot from a plan.
+import { afterAll, afterEach, expect, it } from "vitest";
+import { closeServers } from "../support/tls-server.ts";
+import { openNodes, operations, reads, renew } from "./operations.ts";
+import { formatRead } from "./reads.ts";
+
+afterEach(() => void (reads.select = () => null));
+afterAll(closeServers);
+
+function deny(path: string): void {
+  reads.select = (read) => (formatRead(read) === `m1 file ${path}` ? "denied" : null);
+}
+
+it.each([
+  ["renew on one node", "/etc/kubernetes/manifests/etcd.yaml"],
+  ["renew with a stopped member", "/etc/kubernetes/manifests/etcd.yaml"],
+  ["renew --ca", "/etc/kubernetes/manifests/kube-apiserver.yaml"],
+  ["rotate, stage trust", "/etc/kubernetes/manifests/kube-controller-manager.yaml"],
+  ["rotate, stage trust", "/etc/kubernetes/kubelet.conf"],
+  ["change-address", "/etc/kubernetes/scheduler.conf"],
+  ["change-address", "/var/lib/kubelet/kubeadm-flags.env"],
+  ["CSRs for an external CA", "/etc/kubernetes/pki/front-proxy-ca.crt"],
+])("%s is refused if %s cannot be read", async (operation, path) => {
+  const plan = await operations[operation]!();
+  deny(path);
+  await expect(plan()).rejects.toMatchObject({
+    params: { refusals: { 0: { code: "not-observed", slots: [`m1:${path}`] } } },
+  });
+});
+
+it("does not block a rotation for a user's kubeconfig", async () => {
+  const plan = await operations["rotate, stage trust"]!();
+  deny("/root/.kube/config");
+  expect(await plan()).toContain("stage trust");
+});
+
+it("does not block a recovery", async () => {
+  const target = await openNodes({ ageDays: 400, stopped: ["m1", "m2", "m3"] });
+  deny("/etc/kubernetes/manifests/kube-scheduler.yaml");
+  expect(await renew()(target)).toContain("outage order");
+});
