@@ -10,7 +10,9 @@ import { closeServers } from "../support/tls-server.ts";
 import { changeToClosedEndpoint, guards, openNodes, operations, reads, renew } from "./operations.ts";
 import { cause, type Fault, faults, formatRead, type Read } from "./reads.ts";
 
-const namesCause = new RegExp(`${cause}|EACCES|ECONNRESET|timed out|in time|closed|socket`);
+const namesCause = new RegExp(
+  `${cause}|EACCES|no permission to list|ECONNRESET|timed out|in time|closed|socket`,
+);
 
 type Selection = readonly [name: string, includes: (read: Read) => boolean];
 

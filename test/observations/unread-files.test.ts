@@ -20,6 +20,7 @@ it.each([
   ["change-address", "/etc/kubernetes/scheduler.conf"],
   ["change-address", "/var/lib/kubelet/kubeadm-flags.env"],
   ["CSRs for an external CA", "/etc/kubernetes/pki/front-proxy-ca.crt"],
+  ["csr install", "/etc/kubernetes/pki/front-proxy-ca.crt"],
 ])("%s is refused if %s cannot be read", async (operation, path) => {
   const plan = await operations[operation]!();
   deny(path);
@@ -39,3 +40,12 @@ it("does not block a recovery", async () => {
   deny("/etc/kubernetes/manifests/kube-scheduler.yaml");
   expect(await renew()(target)).toContain("outage order");
 });
+
+it.each(["secrets", "secrets/karmada-cert", "deployments", "statefulsets/etcd"])(
+  "prints no Job if %s cannot be read",
+  async (path) => {
+    const plan = await operations["job"]!();
+    reads.select = ({ name }) => (name.endsWith(`/${path}`) ? "denied" : null);
+    await expect(plan()).rejects.toMatchObject({ params: { refusals: { 0: { code: "not-observed" } } } });
+  },
+);

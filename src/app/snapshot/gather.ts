@@ -135,7 +135,7 @@ async function inventoryOf(
 ): Promise<NodeInventory> {
   if (profile.place !== undefined) {
     const { discoverObjects } = await import("../../drivers/discovery/objects.ts");
-    return discoverObjects(view, profile, params);
+    return withUnlistedDirectories(view, (own) => discoverObjects(own, profile, params));
   }
   const found = await withUnlistedDirectories(view, (own) => discoverNode(own, profile, params, paths));
   if (profile.declared === undefined) return found;

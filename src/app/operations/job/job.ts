@@ -2,6 +2,11 @@
 import { AppError } from "../../../core/model/errors.ts";
 import type { RenewRequest } from "../../../core/model/plan/plan.ts";
 import { refuseUnobservedReaders } from "../../../core/plan/common/unknown-health.ts";
+import {
+  listUnreadDirectories,
+  listUnreadFiles,
+  refuseUnreadFiles,
+} from "../../../core/plan/common/unread-files.ts";
 import { withHostedSnapshot } from "../../snapshot/hosted.ts";
 import { toolObjectName, toolSecretNames, type HostedConnection } from "../../target/api-place.ts";
 import { planFrom, listPlanNeeds, withPlanFacts } from "../renew/plan.ts";
@@ -25,7 +30,11 @@ export async function planJob(connection: HostedConnection, jobRequest: JobReque
     listPlanNeeds(connection.target, { request, at }),
     async (snapshot) => {
       const whole = withPlanFacts(snapshot);
-      // The Role would lack the permission to restart a workload that could not be read.
+      // The Role would lack the permission for a Secret or workload that could not be read.
+      refuseUnreadFiles([
+        ...listUnreadFiles(whole.facts),
+        ...whole.facts.inventory.nodes.flatMap(listUnreadDirectories),
+      ]);
       const refusals = refuseUnobservedReaders(snapshot.live, [...whole.facts.slots.keys()]);
       if (refusals.length > 0) throw new AppError("refused", { refusals });
       const { plan } = await planFrom(whole, { request });

@@ -1,6 +1,6 @@
 // Finds the unreadable files that a plan would otherwise leave out (ADR 0041). Pure.
 import type { Facts } from "../../checks/facts.ts";
-import { type Address, formatAddress } from "../../model/address.ts";
+import { type Address, addressAt, formatAddress } from "../../model/address.ts";
 import { distinctBy } from "../../model/distinct.ts";
 import { AppError } from "../../model/errors.ts";
 import { isIssued, type NodeInventory } from "../../model/pki/inventory.ts";
@@ -27,6 +27,17 @@ export function listUnreadFiles({ inventory, slots }: Facts): readonly UnreadFil
   return [
     ...inventory.nodes.flatMap(listUnreadManifests),
     ...stored.filter((file) => file.state === "unreadable"),
+  ];
+}
+
+/** Returns the directories that could not be listed. Those of a hosted control plane are collections of API objects. */
+export function listUnreadDirectories(node: NodeInventory): readonly UnreadFile[] {
+  const { notes, unlistedDirectories = [] } = node;
+  return [
+    ...notes.flatMap(({ code, address, detail }) =>
+      code === "home-unreadable" ? { address, reason: detail } : [],
+    ),
+    ...unlistedDirectories.map(({ path, reason }) => ({ address: addressAt(node, path), reason })),
   ];
 }
 

@@ -16,6 +16,7 @@ import { sha256Hex } from "../../pki/fingerprints.ts";
 import { commonName, parseName } from "../../pki/names.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { verifyChain, type ChainResult } from "../../pki/verify.ts";
+import { toUnreadRefusal } from "../common/unread-files.ts";
 import { withCorrection } from "../renew/corrections.ts";
 import {
   subjectText,
@@ -423,6 +424,7 @@ function chainRefusals(
       : [{ code: "answer-not-signed", ...locateSignedFile(slot, signed), reason: makeReason(result.reason) }];
   }
   const authority = findSigningAuthority(facts, slot.slot);
+  if (authority?.certificate.state === "unreadable") return [toUnreadRefusal(authority.certificate)];
   const name = authority === null ? "" : authority.slot.certificate.path;
   return [
     {
