@@ -7,14 +7,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { gunzipSync } from "node:zlib";
 import { readLab } from "../../src/lab/lab-file.ts";
 import { findLabProcesses } from "../../src/lab/processes.ts";
-import { listPrograms, measurePairs, type PairedRound } from "../support/baseline.ts";
 import { runInLab } from "../support/commands.ts";
 import { getCompressed, withDaemon } from "../support/daemon-process.ts";
 import { sshd } from "../support/multi-host-sshd.ts";
 import { perennial } from "../support/paths.ts";
 import { listProcesses, listProcessTrees, sumCpuSeconds, sumMemoryMib } from "../support/process-usage.ts";
 import { withTemporaryDirectory } from "../support/temporary-directory.ts";
-import { countsFor } from "../support/timing.ts";
+import { countsFor, roundsFor } from "../support/timing.ts";
 
 export interface ScansResult {
   readonly clusters: number;
@@ -38,7 +37,7 @@ export interface ScansResult {
 export interface ScanCpuResult {
   readonly clusters: number;
   /** The CPU time per scan of the daemon, its workers and their ssh clients. */
-  readonly rounds: readonly PairedRound[];
+  readonly roundsMs: readonly number[];
 }
 
 /** ssh's master connections detach from their parents. In a PID namespace, the shell inherits them and their CPU time. */
@@ -52,7 +51,7 @@ export function measureScans(): Promise<readonly ScansResult[] | null> {
   const counts = countsFor("SCANS", [100, 1000]);
   return withLab(async (lab) => {
     const results = [];
-    for (const count of counts) results.push(await measureFleet(lab, count, perennial));
+    for (const count of counts) results.push(await measureFleet(lab, count));
     return results;
   });
 }
@@ -60,13 +59,13 @@ export function measureScans(): Promise<readonly ScansResult[] | null> {
 export function measureScanCpu(): Promise<ScanCpuResult | null> {
   const clusters = Math.max(...countsFor("SCAN_CPU", [20]));
   return withLab(async (lab) => {
-    const rounds = await measurePairs(listPrograms(), async (executable) => {
-      const { cpuSeconds, unhealthy } = await measureFleet(lab, clusters, executable);
-      if (unhealthy > 0)
-        console.log(`${executable} reported ${unhealthy} of ${clusters} clusters as unhealthy`);
-      return (cpuSeconds * 1000) / clusters;
-    });
-    return { clusters, rounds };
+    const roundsMs: number[] = [];
+    while (roundsMs.length < roundsFor("DAEMON", 3)) {
+      const { cpuSeconds, unhealthy } = await measureFleet(lab, clusters);
+      if (unhealthy > 0) console.log(`${unhealthy} of ${clusters} clusters were reported as unhealthy`);
+      roundsMs.push((cpuSeconds * 1000) / clusters);
+    }
+    return { clusters, roundsMs };
   });
 }
 
@@ -86,7 +85,7 @@ async function withLab<T>(action: (lab: string) => Promise<T>): Promise<T | null
   });
 }
 
-function measureFleet(lab: string, clusters: number, executable: string): Promise<ScansResult> {
+function measureFleet(lab: string, clusters: number): Promise<ScansResult> {
   return withTemporaryDirectory((base) => {
     const [files, state] = [join(base, "clusters"), join(base, "state")];
     writeClusterFiles(files, readFileSync(join(lab, "cluster.yaml"), "utf8"), clusters);
@@ -94,7 +93,7 @@ function measureFleet(lab: string, clusters: number, executable: string): Promis
     // A separate directory for ssh's sockets, because their cleanup goes by process id.
     const wrapper = [...pidNamespace, "env", `XDG_RUNTIME_DIR=${base}`];
     const args = [files, "--state-dir", state, "--scan-interval", "24h"];
-    return withDaemon({ wrapper, args, executable }, async ({ pid, url }) => {
+    return withDaemon({ wrapper, args }, async ({ pid, url }) => {
       const listOwn = (): readonly string[] => listProcesses(`/proc/${pid}/root/proc`);
       let peakMib = 0;
       const sampler = setInterval(() => {

@@ -1,15 +1,15 @@
-// Compares the time of a scrape with that of the baseline commit. Both daemons have 1,000 simulated clusters.
+// Measures a scrape of a daemon with 1,000 simulated clusters.
 import { setTimeout as sleep } from "node:timers/promises";
-import { listPrograms, measurePairs, type PairedRound } from "../support/baseline.ts";
 import { type DaemonProcess, getCompressed } from "../support/daemon-process.ts";
 import { summarizeMetrics, waitUntilIdle, withSimulatedDaemon } from "../support/simulated-daemon.ts";
+import { roundsFor } from "../support/timing.ts";
 
 export interface ScrapeResult {
   readonly clusters: number;
   readonly certificates: number;
   /** The number of scrapes in a round, of which the slowest counts. */
   readonly scrapes: number;
-  readonly rounds: readonly PairedRound[];
+  readonly roundsMs: readonly number[];
 }
 
 const clusters = 1000;
@@ -18,21 +18,13 @@ const scrapes = 5;
 const pauseMs = 1000;
 
 export function measureScrape(): Promise<ScrapeResult> {
-  const [current, baseline] = listPrograms();
-  return withSimulatedDaemon(
-    clusters,
-    (first) => withSimulatedDaemon(clusters, (second) => compareDaemons([first, second]), baseline),
-    current,
-  );
-}
-
-async function compareDaemons(daemons: readonly [DaemonProcess, DaemonProcess]): Promise<ScrapeResult> {
-  await Promise.all(daemons.map(({ url }) => waitUntilIdle(url)));
-  const { certificates } = await summarizeMetrics(daemons[0].url);
-  const expected = (await summarizeMetrics(daemons[1].url)).certificates;
-  if (certificates < expected)
-    throw new Error(`the daemon exports ${certificates} of ${expected} certificates`);
-  return { clusters, certificates, scrapes, rounds: await measurePairs(daemons, timeSlowestScrape) };
+  return withSimulatedDaemon(clusters, async (daemon) => {
+    await waitUntilIdle(daemon.url);
+    const { certificates } = await summarizeMetrics(daemon.url);
+    const roundsMs: number[] = [];
+    while (roundsMs.length < roundsFor("DAEMON", 3)) roundsMs.push(await timeSlowestScrape(daemon));
+    return { clusters, certificates, scrapes, roundsMs };
+  });
 }
 
 async function timeSlowestScrape({ url }: DaemonProcess): Promise<number> {

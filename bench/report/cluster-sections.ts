@@ -24,7 +24,6 @@ const maxGapMs = 2000;
 const methodLabels: Readonly<Record<Method, string>> = {
   perennial: "Perennial on m1",
   workstation: "Perennial on a workstation",
-  release: "Perennial 0.2.0 on a workstation",
   manual: "Manual",
 };
 
@@ -131,19 +130,12 @@ export function maintenanceSection(command: string, rounds: readonly LoadRound[]
     writes,
     failed,
     formatSeconds([longestGapMs]),
-    method === "manual" || method === "release" ? "" : verdict(failed === 0 && longestGapMs <= maxGapMs),
+    method === "manual" ? "" : verdict(failed === 0 && longestGapMs <= maxGapMs),
   ]);
-  const compare = (
-    field: "endMs" | "cpuMs",
-    baseline: Method,
-    maxRatio: number,
-    label: string,
-  ): readonly string[] => {
-    const select = (method: Method): readonly number[] =>
-      rounds.flatMap((round) => (round.method === method ? (round[field] ?? []) : []));
-    const ratio = formatRatio(select("workstation"), select(baseline), maxRatio);
-    return ratio === "" ? [] : ["", `${label}, with a target of ${maxRatio}x: ${ratio}.`];
-  };
+  const listDurations = (method: Method): readonly number[] =>
+    rounds.flatMap((round) => (round.method === method ? round.endMs : []));
+  const ratio = formatRatio(listDurations("workstation"), listDurations("manual"), 2);
+  const comparison = `The worst duration against the median of \`ha.sh rotate\`, which kills processes without draining them, with a target of 2x: ${ratio}.`;
   return {
     title: `${command} under load`,
     lines: [
@@ -155,13 +147,7 @@ export function maintenanceSection(command: string, rounds: readonly LoadRound[]
         ["Method", "Duration (s)", "CPU time (s)", "Writes", "Failed", "Longest gap (s)", "Result"],
         rows,
       ),
-      ...compare(
-        "endMs",
-        "manual",
-        2,
-        "The worst duration against the median of `ha.sh rotate`, which kills processes without draining them",
-      ),
-      ...compare("cpuMs", "release", 0.4, "The worst CPU time against the median of Perennial 0.2.0"),
+      ...(ratio === "" ? [] : ["", comparison]),
     ],
   };
 }

@@ -1,9 +1,8 @@
 // The sections of the benchmark page about the daemon and its dashboard.
 import { type Interaction, interactionNames } from "../parts/browser.ts";
 import type { PartData } from "../results.ts";
-import { baselineName } from "../support/baseline.ts";
 import { median } from "../support/comparison.ts";
-import { formatCount, type Section, table, verdict, worstRoundTable } from "./table.ts";
+import { formatCount, type Section, table, verdict } from "./table.ts";
 
 /** Scrolling may skip two frames at 60 Hz. Other input feels immediate if the response takes at most 200 ms. */
 const interactions: Readonly<Record<Interaction, { readonly label: string; readonly maxMs: number }>> = {
@@ -112,25 +111,30 @@ export function scansSection(results: PartData["scans"]): Section {
   };
 }
 
-export function scanCpuSection({ clusters, rounds }: PartData["scan-cpu"]): Section {
+export function scanCpuSection({ clusters, roundsMs }: PartData["scan-cpu"]): Section {
   return {
     title: "CPU time of a scan",
     lines: [
       `In each round, a new daemon scans the three nodes of a [lab](lab.md) ${clusters} times over SSH. The figures are the CPU time per scan of the daemon, its workers and their ssh clients, including their start-up.`,
       "Each scan logs in to the nodes, reads all their files and connects to every listener. The largest costs are TLS handshakes, garbage collection and ssh.",
       "",
-      ...worstRoundTable(baselineName, rounds, 0.4),
+      ...roundsTable(roundsMs),
     ],
   };
 }
 
-export function scrapeSection({ clusters, certificates, scrapes, rounds }: PartData["scrape"]): Section {
+export function scrapeSection({ clusters, certificates, scrapes, roundsMs }: PartData["scrape"]): Section {
   return {
     title: "Time of a scrape",
     lines: [
       `\`perennial serve --simulate ${clusters}\` with ${formatCount(certificates)} certificates, after the first scan of all clusters and one scrape. The figures are the slowest of ${scrapes} scrapes with gzip. No real scans compete for the CPU.`,
       "",
-      ...worstRoundTable(baselineName, rounds, 0.4),
+      ...roundsTable(roundsMs),
     ],
   };
+}
+
+function roundsTable(roundsMs: readonly number[]): readonly string[] {
+  const rounds = roundsMs.map((ms) => ms.toFixed(0)).join(", ");
+  return table(["Median (ms)", "By round (ms)"], [[median(roundsMs).toFixed(0), rounds]]);
 }

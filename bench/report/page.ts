@@ -69,7 +69,7 @@ const introduction = [
     [
       [
         "`PERENNIAL_BENCH_ROUNDS`",
-        "The number of rounds. To set it for one part, use `PERENNIAL_BENCH_<NAME>_ROUNDS` with `CLUSTER`, `FILES`, `PARSE`, `SEARCH`, `IN_CLUSTER`, `LAB`, `DAEMON` or `BASELINE` (for `check`, `scrape` and `scan-cpu`).",
+        "The number of rounds. To set it for one part, use `PERENNIAL_BENCH_<NAME>_ROUNDS` with `CLUSTER`, `FILES`, `PARSE`, `SEARCH`, `IN_CLUSTER`, `LAB`, `CHECK` or `DAEMON` (also for `scrape` and `scan-cpu`).",
       ],
       [
         "`KUBEBUILDER_ASSETS`",

@@ -1,6 +1,5 @@
 // Formats Markdown tables of results.
-import type { PairedRound } from "../support/baseline.ts";
-import type { Comparison } from "../support/comparison.ts";
+import type { Comparison, PairedRound } from "../support/comparison.ts";
 
 export function table(
   header: readonly string[],

@@ -8,6 +8,8 @@ export type Target =
   | { readonly maxMs: number };
 
 /** A row of a result table. */
+export type PairedRound = Pick<Comparison, "perennialMs" | "baselineMs">;
+
 export interface Comparison {
   readonly operation: string;
   readonly baseline: string;

@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { buffer } from "node:stream/consumers";
+import { perennial } from "./paths.ts";
 
 export interface DaemonProcess {
   /** The process of the wrapper if there is one, otherwise that of the daemon. */
@@ -14,16 +15,14 @@ interface DaemonOptions {
   readonly args: readonly string[];
   /** A command prefix. */
   readonly wrapper?: readonly string[];
-  /** The path of `perennial`. */
-  readonly executable: string;
 }
 
 /** Starts a daemon, runs `action` once it listens, and kills it. */
 export async function withDaemon<T>(
-  { args, wrapper = [], executable }: DaemonOptions,
+  { args, wrapper = [] }: DaemonOptions,
   action: (daemon: DaemonProcess) => Promise<T>,
 ): Promise<T> {
-  const [program, ...rest] = [...wrapper, executable, "serve", ...args, "--listen", "127.0.0.1:0"];
+  const [program, ...rest] = [...wrapper, perennial, "serve", ...args, "--listen", "127.0.0.1:0"];
   const child = spawn(program, rest, { stdio: ["ignore", "pipe", "pipe"] });
   // Keep only the end of the log, to explain a failed start.
   let log = "";

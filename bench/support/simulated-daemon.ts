@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { gunzipSync } from "node:zlib";
 import { type DaemonProcess, getCompressed, withDaemon } from "./daemon-process.ts";
-import { perennial } from "./paths.ts";
 
 export type SimulatedDaemon = DaemonProcess;
 
@@ -15,13 +14,9 @@ interface Overview {
 export function withSimulatedDaemon<T>(
   clusters: number,
   action: (daemon: SimulatedDaemon) => Promise<T>,
-  executable = perennial,
 ): Promise<T> {
   // With the default limit, the automatic renewals would run one by one and delay the measurement.
-  return withDaemon(
-    { args: ["--simulate", String(clusters), "--max-automatic-runs", "999"], executable },
-    action,
-  );
+  return withDaemon({ args: ["--simulate", String(clusters), "--max-automatic-runs", "999"] }, action);
 }
 
 /** Waits until every cluster has been scanned and the automatic renewals have finished. */

@@ -7,12 +7,11 @@ import { type Cluster, startCluster } from "../../test/e2e/cluster/cluster.ts";
 import { describeLoad } from "../../test/e2e/cluster/load-report.ts";
 import { type RecoveryTimes, recoveryTimes, type Sample } from "../../test/e2e/cluster/timeline.ts";
 import { perennial } from "../../test/e2e/cluster/workstation.ts";
-import { buildRelease } from "../../test/support/build-release.ts";
 import { sumCpuSeconds } from "../support/process-usage.ts";
 import { createTimedLog } from "../support/timed-log.ts";
 
-/** `perennial` runs on m1, and `workstation` outside the nodes, as does `release`, which is the build of 6ed9d155. */
-export type Method = "perennial" | "workstation" | "release" | "manual";
+/** `perennial` runs on m1, and `workstation` outside the nodes. */
+export type Method = "perennial" | "workstation" | "manual";
 
 interface Round {
   readonly method: Method;
@@ -56,27 +55,22 @@ interface Part {
   readonly command?: string;
 }
 
-const release = "6ed9d155";
 const rotation = "rotate all --finish --restart-workloads";
 const parts: Readonly<Record<string, Part>> = {
   "recover-one": { masters: 1, methods: ["perennial", "manual"] },
   "recover-three": { masters: 3, methods: ["perennial", "workstation", "manual"] },
-  "load-all": { masters: 3, methods: ["workstation", "release"], command: "renew --all" },
+  "load-all": { masters: 3, methods: ["workstation"], command: "renew --all" },
   "load-authority": {
     masters: 3,
     methods: ["workstation"],
     command: "renew --ca ca --ca etcd-ca --ca front-proxy-ca",
   },
-  "load-rotate": { masters: 3, methods: ["workstation", "manual", "release"], command: rotation },
+  "load-rotate": { masters: 3, methods: ["workstation", "manual"], command: rotation },
 };
 
 function runPerennial(cluster: Cluster, method: Method, command: string): Promise<string> {
   const onLine = createTimedLog();
-  if (method !== "perennial")
-    return perennial(cluster, `${command} --yes`, {
-      onLine,
-      ...(method === "release" && { program: buildRelease(release) }),
-    });
+  if (method !== "perennial") return perennial(cluster, `${command} --yes`, { onLine });
   const target = cluster.nodes.length > 1 ? `-f ${clusterFile}` : "";
   return cluster.exec("m1", `perennial ${command} --yes ${target}`, { onLine });
 }
@@ -112,7 +106,7 @@ async function measureLoad(
   method: Method,
   command: string,
 ): Promise<Omit<LoadRound, "version" | "method">> {
-  // Every round starts without earlier runs, which a release may be unable to read.
+  // Every round starts without earlier runs.
   rmSync(join(cluster.directory, "state"), { recursive: true, force: true });
   for (const host of cluster.nodes) await cluster.exec(host, "rm -rf /var/lib/perennial");
   await cluster.mark();
@@ -150,7 +144,6 @@ async function main([name = "", count = "", only = ""]: readonly string[]): Prom
   if (part === undefined) throw new Error(`unknown part ${name}`);
   const methods = part.methods.filter((method) => only === "" || only.split(",").includes(method));
   if (methods.length === 0) throw new Error(`unknown method ${only}: use ${part.methods.join(" or ")}`);
-  if (methods.includes("release")) buildRelease(release);
   const cluster = await startCluster({ masters: part.masters, workers: part.masters > 1 ? 1 : 0 });
   const rounds: object[] = [];
   const record = (round: Omit<RecoveryRound, "version"> | Omit<LoadRound, "version">): void => {

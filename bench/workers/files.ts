@@ -116,9 +116,7 @@ function compareCheckWithKubeadm(program: Kubeadm): readonly Comparison[] {
   mountNode(original);
   const labels = { operation: checkOperation, baseline: "kubeadm", target: null };
   const commands = [checkCommand("--state-dir", state), certsCommand(program, "check-expiration")];
-  return Array.from({ length: roundsFor("BASELINE", 3) }, () =>
-    compare(labels, interleave(commands, rounds)),
-  );
+  return Array.from({ length: roundsFor("CHECK", 3) }, () => compare(labels, interleave(commands, rounds)));
 }
 
 function compareRenewWithKubeadm(program: Kubeadm): readonly Comparison[] {
