@@ -27,9 +27,9 @@ describe("the benchmarks", () => {
   });
 
   it("compare the worst round with the target", () => {
-    const rounds = [30, 50, 20].map((perennialMs) => ({ perennialMs, baselineMs: 100 }));
-    const lines = renderSections({ "scan-cpu": { on: "", data: { clusters: 1, rounds } } });
-    expect(lines.join("\n")).toContain("| **0.50x** | <= 0.4x: **missed** |");
+    const rounds = [30, 150, 20].map((perennialMs) => ({ perennialMs, baselineMs: 100 }));
+    const lines = renderSections({ check: { on: "", data: { kubeadm: "", runs: 1, rounds } } });
+    expect(lines.join("\n")).toContain("| **1.50x** | <= 1x: **missed** |");
   });
 
   it.each([
