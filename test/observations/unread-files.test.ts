@@ -1,7 +1,10 @@
 // An unreadable file must not drop a write, a drain or a snapshot from a plan.
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { afterAll, afterEach, expect, it } from "vitest";
+import { planKubeletServingFor } from "../../src/app/operations/reconfigure/plan.ts";
 import { closeServers } from "../support/tls-server.ts";
-import { openNodes, operations, reads, renew } from "./operations.ts";
+import { ask, openNodes, operations, reads, renew } from "./operations.ts";
 import { formatRead } from "./reads.ts";
 
 afterEach(() => void (reads.select = () => null));
@@ -26,6 +29,20 @@ it.each([
   deny(path);
   await expect(plan()).rejects.toMatchObject({
     params: { refusals: { 0: { code: "not-observed", slots: [`m1:${path}`] } } },
+  });
+});
+
+it("refuses to migrate a kubelet whose drop-in cannot be read", async () => {
+  const target = await openNodes({ worker: "listed" });
+  const { root } = target.places[0]!;
+  const path = "/etc/kubernetes/kubelet.conf.d/serving.conf";
+  const flags = join(root, "var/lib/kubelet/kubeadm-flags.env");
+  writeFileSync(flags, readFileSync(flags, "utf8").replace("--", `--config-dir=${dirname(path)} --`));
+  mkdirSync(join(root, dirname(path)));
+  writeFileSync(join(root, path), "tlsCertFile: /etc/ssl/kubelet.crt\n");
+  deny(path);
+  await expect(planKubeletServingFor(target, ask(), true)).rejects.toMatchObject({
+    params: { refusals: [{ code: "not-observed", slots: [`m1:${path}`] }] },
   });
 });
 

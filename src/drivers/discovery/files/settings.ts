@@ -42,15 +42,14 @@ export async function discoverSettings(
         ? [{ role, object: found.facts, text: Buffer.from(found.bytes).toString() }]
         : [],
     );
-  const configFiles = [kubelet.source, ...kubelet.fieldSources.values()];
   const flagFiles = await listFlagFiles(view, kubelet);
-  const readings = await Promise.all([...configFiles, ...flagFiles].map((path) => view.read(path)));
+  const readings = await Promise.all(flagFiles.map((path) => view.read(path)));
   const files = await Promise.all([
     read(
       "manifest",
       [...pods.values(), ...others].map(({ manifest }) => manifest),
     ),
-    read("kubelet-config", configFiles),
+    read("kubelet-config", [kubelet.source, ...kubelet.fieldSources.values()]),
     read("kubelet-flags", flagFiles),
     read("other", otherFiles),
   ]);
@@ -66,7 +65,12 @@ export async function discoverSettings(
   return {
     node: view.node,
     files: files.flat(),
-    unread: readings.filter((reading) => reading.state === "unreadable"),
+    unread: [
+      ...kubelet.notes.flatMap(({ code, address, detail }) =>
+        code === "kubelet-config-unreadable" ? { address, reason: detail } : [],
+      ),
+      ...readings.filter((reading) => reading.state === "unreadable"),
+    ],
     nodeIps: toAddresses(kubelet.flags.get("node-ip")?.split(",") ?? []),
     serverAddresses: toAddresses(servers),
     rotatedServing: expandPathTemplate({ profile, params }, profile.kubelet.rotatedServing),
