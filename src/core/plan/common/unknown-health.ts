@@ -61,12 +61,11 @@ export function refuseUnobserved(cluster: PlannedCluster): readonly Refusal[] {
   const members = refuseUnknownQuorum(cluster);
   if (members.length > 0) return members;
   const { facts, part } = cluster;
-  const working = new Set(
-    part.live.flatMap((live) => (hasFailedServer(facts, live) ? [] : live.inventory.node)),
-  );
   const manifests = facts.inventory.nodes
-    .filter(({ node }) => working.has(node))
-    .flatMap(listUnreadManifests);
+    .flatMap(listUnreadManifests)
+    .filter(({ address }) =>
+      part.live.some((live) => live.inventory.node === address.node && !hasFailedServer(facts, live)),
+    );
   if (manifests.length > 0 && restartsWorkingPods(cluster)) return manifests.map(toUnreadRefusal);
   return part.live.flatMap((live) =>
     live.inventory.processes.flatMap((component): readonly Refusal[] => {
