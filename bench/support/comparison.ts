@@ -7,9 +7,9 @@ export type Target =
   | { readonly minSpeedup: number }
   | { readonly maxMs: number };
 
-/** A row of a result table. */
 export type PairedRound = Pick<Comparison, "perennialMs" | "baselineMs">;
 
+/** A row of a result table. */
 export interface Comparison {
   readonly operation: string;
   readonly baseline: string;
