@@ -35,6 +35,8 @@ export interface StaticContainer {
   /** The values of each flag in order, keyed by the flag's name without dashes. A flag without a value is "true". */
   readonly flags: ReadonlyMap<string, readonly string[]>;
   readonly probes: readonly Probe[];
+  /** How long the kubelet waits for the container to become healthy before it kills it. Absent if no probe limits that. */
+  readonly startupSeconds?: number;
   /** The variables that have a literal value; absent if there are none. */
   readonly environment?: ReadonlyMap<string, string>;
 }
@@ -145,7 +147,9 @@ function readContainer(container: YamlMap, at: string): StaticContainer {
     ...stringListField(container, "args", at),
   ]);
   const environment = readEnvironment(container);
+  const firstProbe = mapField(container, "startupProbe", at) ?? mapField(container, "livenessProbe", at);
   return {
+    ...(firstProbe && { startupSeconds: readAllowedSeconds(firstProbe) }),
     ...(environment.size === 0 ? {} : { environment }),
     name: textField(container, "name", at) ?? "",
     image: textField(container, "image", at) ?? "",
@@ -156,6 +160,16 @@ function readContainer(container: YamlMap, at: string): StaticContainer {
       return probe ? [readProbe(container, probe, { kind, at: `${at}.${kind}Probe` })] : [];
     }),
   };
+}
+
+/** Returns how long a probe may fail after the start. As in Kubernetes, a field that is absent or 0 has its default value. */
+function readAllowedSeconds(probe: YamlMap): number {
+  const read = (field: string, fallback: number): number => {
+    const node = child(probe, field);
+    const value = (node && toInteger(node)) ?? 0;
+    return value > 0 ? value : fallback;
+  };
+  return read("initialDelaySeconds", 0) + read("periodSeconds", 10) * read("failureThreshold", 3);
 }
 
 /** Skips malformed entries, so that they do not hide the flags of a component. */

@@ -10,6 +10,7 @@ import { allSteps } from "../../core/plan/common/steps.ts";
 import type { LiveNodePorts } from "../ports/live.ts";
 import { poll } from "../ports/poll.ts";
 import { livePortsForNode, nodeOf, type RunContext } from "../run/run-context.ts";
+import { remainingEtcdStartMs } from "../steps/processes/etcd-start.ts";
 import { checkProcessHealth, healthPolling } from "../steps/processes/live-checks.ts";
 
 /** An API server that has just started needs time to become healthy. */
@@ -68,11 +69,12 @@ async function awaitProcessHealth(
     const live = livePortsForNode(context, node);
     const { shortTimeoutProbes: probes = live.probes } = live;
     const probePorts: LiveNodePorts = isExpected ? { ...live, probes } : live;
+    const etcdMs = consumer === "etcd" || consumer === "kube-apiserver" ? remainingEtcdStartMs(context) : 0;
     const { last: failure } = await poll(
       () => checkProcessHealth(context, probePorts, { consumer, check, access }),
       {
         waitingFor: { kind: "healthy", node, subject: consumer },
-        ...healthPolling(live, isExpected ? 0 : maxWaitMs),
+        ...healthPolling(live, isExpected ? 0 : etcdMs + maxWaitMs),
         // The rollback has finished, so a signal only shortens this wait.
         until: (found) => found === null || context.signal?.aborted === true,
       },

@@ -10,6 +10,7 @@ import { catchApiError, pollApi } from "../stages/poll-api.ts";
 import { reinstateWorkloads } from "../stages/reinstate-workloads.ts";
 import { enterStage, stageError } from "../stages/stage-context.ts";
 import { loadStepHandler } from "../steps/handlers.ts";
+import { remainingEtcdStartMs } from "../steps/processes/etcd-start.ts";
 import type { PreparedUndo, UndoCause } from "../steps/step-handler.ts";
 
 export interface UndoneStages {
@@ -41,7 +42,7 @@ export async function undoStages(
   const done: PreparedUndo[] = [];
   let missed: AppError | null = null;
   for (const { stage, plan } of stagesToUndo(context)) {
-    const seconds = waits ? stage.gate.timeoutSeconds : 0;
+    const seconds = waits ? remainingEtcdStartMs(context) / 1000 + stage.gate.timeoutSeconds : 0;
     const lost = await inStage(context, { stage, seconds }, async (own) => {
       const undos = (await prepare(own, plan, cause)).toReversed();
       for (const undo of undos) await undo.run();

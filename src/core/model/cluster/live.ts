@@ -84,6 +84,8 @@ export interface ProcessSlot {
   readonly health: HealthCheck;
   /** Seconds between SIGTERM and SIGKILL. */
   readonly graceSeconds: number;
+  /** For etcd, the time to start that the probes of its manifest allow, if that is longer than the default timeout. */
+  readonly startupSeconds?: number;
   /** Set for an API server that cannot fail over to another etcd member, as kubeadm configures it with stacked etcd. */
   readonly hasOneEtcdEndpoint?: true;
   readonly declared?: DeclaredRules;

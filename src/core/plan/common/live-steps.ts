@@ -278,7 +278,8 @@ function buildRestartStep(
     when: action === "await" ? "if-needed" : "always",
     graceSeconds,
     reloadSeconds: action === "await" ? (declared.reloadSeconds ?? reload?.seconds ?? 0) : 0,
-    timeoutSeconds: declared.timeoutSeconds ?? kind?.timeoutSeconds ?? defaultTimeout,
+    timeoutSeconds:
+      declared.timeoutSeconds ?? component.startupSeconds ?? kind?.timeoutSeconds ?? defaultTimeout,
     health: healthOf(outcome, component),
     demands: servedExpectations(outcome, component),
     access: consumer === "etcd" ? access : null,

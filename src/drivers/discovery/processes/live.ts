@@ -196,6 +196,7 @@ export function describeComponentProcess(
   const defaults = findConsumerKind(name);
   if (!entry || !defaults || name === "kubelet") return [];
   const consumer = inventory.consumers.find((each) => each.name === name);
+  const startupSeconds = readStartupSeconds(entry.pod);
   return [
     {
       node: inventory.node,
@@ -208,9 +209,17 @@ export function describeComponentProcess(
       endpoints: endpointsOf(discovery, name, inventory),
       health: healthOf(name, entry.pod),
       graceSeconds: defaults.graceSeconds + shutdownDelaySeconds(entry.pod),
+      ...(name === "etcd" && startupSeconds > defaults.timeoutSeconds && { startupSeconds }),
       ...(flagValue(entry.pod, "etcd-servers")?.includes(",") === false && { hasOneEtcdEndpoint: true }),
     },
   ];
+}
+
+/** A probe with a huge threshold is meant to be disabled, and its time would overflow a timer. */
+const maxStartupSeconds = 24 * 3600;
+
+function readStartupSeconds({ containers }: StaticPod): number {
+  return Math.min(maxStartupSeconds, Math.max(0, ...containers.map((one) => one.startupSeconds ?? 0)));
 }
 
 /** Returns how long an API server keeps serving after SIGTERM, so that load balancers can remove it first. */

@@ -15,6 +15,7 @@ import { isNodeDone, isTouched } from "../../journal/node-progress.ts";
 import { poll } from "../../ports/poll.ts";
 import { checkSignal, livePortsForStep, nodeOf, type RunContext } from "../../run/run-context.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";
+import { remainingEtcdStartMs } from "./etcd-start.ts";
 import { createGateError, readMembers } from "./members.ts";
 
 const pollMs = 300;
@@ -63,7 +64,7 @@ async function pass(context: RunContext, step: GateStep): Promise<readonly Membe
     waitingFor: { kind: "etcd-members" },
     timer,
     signal: context.signal,
-    timeoutMs: step.timeoutSeconds * 1000,
+    timeoutMs: Math.max(step.timeoutSeconds * 1000, remainingEtcdStartMs(context)),
     intervalMs: pollMs,
     until: (found) => findBlockers(context, step, found).length === 0,
   });

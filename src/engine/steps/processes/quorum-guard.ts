@@ -16,6 +16,7 @@ import { isEtcdDenial } from "../../../core/model/etcd-denial.ts";
 import { listRestartSteps, planOfNode } from "../../../core/plan/common/steps.ts";
 import { poll } from "../../ports/poll.ts";
 import { livePortsForNode, type RunContext, currentRunView } from "../../run/run-context.ts";
+import { remainingEtcdStartMs } from "./etcd-start.ts";
 import { withEtcd } from "./etcd-target.ts";
 import { createGateError, plannedEtcdMembers, readMembers } from "./members.ts";
 
@@ -74,7 +75,7 @@ async function until(
     waitingFor: { kind: "etcd-members" },
     timer,
     signal: context.signal,
-    timeoutMs: maxWaitMs,
+    timeoutMs: Math.max(maxWaitMs, remainingEtcdStartMs(context, node)),
     intervalMs: pollMs,
     until: (readings) => findBlockers(readings).length === 0 || isExcused(context, readings, node),
   });

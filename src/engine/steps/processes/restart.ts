@@ -28,6 +28,7 @@ import { type BackOffClearer, createBackOffClearer } from "./back-off.ts";
 import { withKubeletRelease } from "./blocked-kubelet.ts";
 import { awaitChangedManifest, findStartedByKubelet } from "./changed-manifest.ts";
 import { whileDrained } from "./drain.ts";
+import { remainingEtcdStartMs } from "./etcd-start.ts";
 import { withStaticPodsRecorded } from "./kubelet-restart.ts";
 import { releasePredecessorLease } from "./leader-election.ts";
 import {
@@ -165,7 +166,14 @@ async function restartOne(context: RunContext, step: RestartStep): Promise<boole
   reportProcessState(context, step, "returned");
   await releasePredecessorLease(context, step, instance);
   await ports.failpoints.hit("run.after-return");
-  const healthProblem = await awaitHealthy(context, step, await restartTimeoutMs(live, step), help);
+  // A quorum does not show that this API server's own member has started.
+  const etcdMs = step.consumer === "kube-apiserver" ? remainingEtcdStartMs(context) : 0;
+  const healthProblem = await awaitHealthy(
+    context,
+    step,
+    etcdMs + (await restartTimeoutMs(live, step)),
+    help,
+  );
   checkSignal(context);
   if (healthProblem !== null) throw await failure(context, live, step, healthProblem);
   await journal.append({

@@ -23,6 +23,7 @@ import type { PreparedUndo } from "../step-handler.ts";
 import { createBackOffClearer } from "./back-off.ts";
 import { awaitChangedManifest, isManifestChanged, findStartedByKubelet } from "./changed-manifest.ts";
 import { duringShutdown } from "./drain.ts";
+import { remainingEtcdStartMs } from "./etcd-start.ts";
 import {
   checkProcessHealth,
   checkServedCertificate,
@@ -163,7 +164,11 @@ async function restartApiServer(
   if (failures.length === 0)
     await poll(
       () => checkHealth(context, step),
-      healthPolling(live, await restartTimeoutMs(live, step), context.signal),
+      healthPolling(
+        live,
+        remainingEtcdStartMs(context) + (await restartTimeoutMs(live, step)),
+        context.signal,
+      ),
     );
   return failures;
 }

@@ -17,6 +17,7 @@ import {
 } from "../../run/run-context.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";
 import { asAdmin } from "./admin-api.ts";
+import { remainingEtcdStartMs } from "./etcd-start.ts";
 import { verifyLeaders } from "./leader-election.ts";
 import {
   checkProcessHealth,
@@ -75,7 +76,7 @@ async function verifyNode(context: RunContext, step: VerifyLiveStep): Promise<re
   checkSignal(context);
   const live = livePortsForStep(context, step);
   const { last: failure } = await poll(() => checkNode(context, live, step), {
-    ...healthPolling(live, maxWaitMs, context.signal),
+    ...healthPolling(live, remainingEtcdStartMs(context) + maxWaitMs, context.signal),
     waitingFor: (last) => ({ kind: "healthy", subject: last?.where, ...eventNode(context, step.id) }),
   });
   checkSignal(context);

@@ -12,6 +12,7 @@ import { type RunContext, checkSignal, currentRunView, livePortsForStep } from "
 import { isApiError } from "../../stages/gate.ts";
 import { pollApi } from "../../stages/poll-api.ts";
 import { isBegun } from "../api/object-backups.ts";
+import { remainingEtcdStartMs } from "../processes/etcd-start.ts";
 import { healthPolling } from "../processes/live-checks.ts";
 import type { StepHandler, StepHooks } from "../step-handler.ts";
 
@@ -50,7 +51,11 @@ export async function awaitCondition(
   check: () => Promise<Reason | null>,
 ): Promise<void> {
   const { last: reason } = await poll(check, {
-    ...healthPolling(livePortsForStep(context, step), 120_000, context.signal),
+    ...healthPolling(
+      livePortsForStep(context, step),
+      Math.max(120_000, remainingEtcdStartMs(context)),
+      context.signal,
+    ),
     waitingFor: { kind: "healthy", subject: step.id },
   });
   if (reason !== null) throw new AppError("step-failed", { step: step.id, reason });
@@ -65,7 +70,7 @@ export async function runConnected<T>(
   const outcome = await pollApi(context, (api) => action({ ...context, ports: { ...context.ports, api } }), {
     id,
     place: { id: "cluster", servers },
-    gate: { path: "/readyz", timeoutSeconds: 90 },
+    gate: { path: "/readyz", timeoutSeconds: remainingEtcdStartMs(context) / 1000 + 90 },
   });
   if ("error" in outcome) throw outcome.error;
   return outcome.value;

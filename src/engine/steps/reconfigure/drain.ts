@@ -15,6 +15,7 @@ import { isBegun } from "../api/object-backups.ts";
 import { swap } from "../files/swap.ts";
 import { isManifestChanged } from "../processes/changed-manifest.ts";
 import { whileDrained } from "../processes/drain.ts";
+import { remainingEtcdStartMs } from "../processes/etcd-start.ts";
 import { healthPolling } from "../processes/live-checks.ts";
 import { guardQuorum, handOverLeadership } from "../processes/quorum-guard.ts";
 import { reportProcessState, stopIfThere } from "../processes/replace-process.ts";
@@ -110,6 +111,10 @@ async function awaitApiServer(context: RunContext, step: DrainStep): Promise<voi
   if (apiServer === undefined || apiServer.failsAfterRollback) return;
   await poll(
     () => checkHealth(context, apiServer),
-    healthPolling(livePortsForStep(context, step), apiServer.timeoutSeconds * 1000, context.signal),
+    healthPolling(
+      livePortsForStep(context, step),
+      remainingEtcdStartMs(context) + apiServer.timeoutSeconds * 1000,
+      context.signal,
+    ),
   );
 }
