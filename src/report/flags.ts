@@ -17,6 +17,8 @@ export const flags = {
   file: "--file",
   ignore: "--ignore",
   image: "--image",
+  keep: "--keep",
+  olderThan: "--older-than",
   keepKey: "--keep-key",
   kubeconfig: "--kubeconfig",
   lostKey: "--lost-key",

@@ -46,6 +46,19 @@ export function describeStateDirectory(
       xattrs: {},
     };
 
+    it("measures only the etcd backups of runs", async () => {
+      const files = [
+        "a/etcd-snapshot.db",
+        "b/etcd-data/member/snap/db",
+        "b/etcd-data/member/wal/0.wal",
+        "c/plan.json",
+      ];
+      for (const file of files) await state.create(`runs/${file}`, bytesOf("12345"));
+      const space = await state.measureBackups!("runs");
+      expect(Object.fromEntries(space!.bytesByRun)).toEqual({ a: 5, b: 10 });
+      expect(space!.freeBytes).toBeGreaterThan(0);
+    });
+
     it("is not created by reads", async () => {
       expect(await state.read("lock")).toBeNull();
       expect(await state.list("runs")).toEqual([]);

@@ -148,6 +148,7 @@ export function findingSamples(text: string) {
     },
     "rotation-change-missing": { key: "ca", change: "chain" },
     "rotation-open": { keys: ["ca", "sa"], startedAt: at },
+    "old-runs-large": { path: text, bytes: 6 * 2 ** 30, freeBytes: 2 ** 34, keep: 2 },
     "runs-unreadable": {
       error: { code: "state-unsafe", params: { path: text, fault: "unsafe", reason: foreignText(text) } },
     },

@@ -13,6 +13,8 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
     "finding kubelet-csr-unconfirmed: perennial csr",
     "finding webhook-suspended: perennial resume",
   ],
+  "It needs backups as large as the disk, which cannot be copied; test/cli/old-backups.integration.test.ts runs it":
+    ["finding old-runs-large: perennial runs prune"],
   "It needs a running cluster whose node has moved": [
     "error node-moved: perennial change",
     "step change-address: perennial change",

@@ -70,7 +70,10 @@ export async function withSnapshot<T>(
       needs.runs === true ? readRuns(target, nodes, state) : [],
       needs.live ? import("./live.ts").then(({ readLive }) => readLive(stored, needs)) : stored,
     ]);
-    return await use({ ...snapshot, runs });
+    const whole = { ...snapshot, runs };
+    if (needs.oldBackups !== true || runs.length === 0) return await use(whole);
+    const { readOldBackups } = await import("./old-backups.ts");
+    return await use({ ...whole, oldBackups: await readOldBackups(whole) });
   } finally {
     for (const files of opened) files.close();
   }
@@ -89,7 +92,7 @@ async function readNode(target: Target, needs: Needs, place: Place, files: FileC
   };
   const [facts, runs, issuedUsers] = await allInOrder([
     readFacts(),
-    needs.runs === true ? readRunRecords(place, target.cluster?.name ?? null) : null,
+    needs.runs === true ? readRunRecords(place, target.cluster?.name ?? null, needs.oldBackups) : null,
     needs.issuedUsers === true ? readIssuedUsers(place) : [],
   ]);
   const temporaries =

@@ -8,7 +8,7 @@ import { clusterStateSubdirectory, nodeStateDirectory } from "../../core/model/r
 import { type LivenessCheck, checkHolderLocally } from "../../drivers/system/processes.ts";
 import type { ReadableState } from "../../engine/journal/runs.ts";
 import type { LockRecord } from "../../engine/lock/lock.ts";
-import type { ProcessLiveness } from "../../engine/ports/state.ts";
+import type { BackupSpace, ProcessLiveness, StateDirectory } from "../../engine/ports/state.ts";
 import type { Place } from "../target/place.ts";
 
 /** A lock that has not been released, and whether its holder is still running. */
@@ -26,6 +26,8 @@ export interface CachedRunRecords {
   readonly clusters: readonly string[];
   /** The held lock, the error from reading it, or null if it is free. */
   readonly lock: HeldLock | AppError | null;
+  /** The etcd backups of the target cluster's runs. Absent if they were not needed or could not be measured. */
+  readonly backupSpace?: BackupSpace;
 }
 
 /** The run journals and the run lock that were read from a node. `runs` is null if no run is recorded on the node. */
@@ -44,8 +46,10 @@ export interface NodeRunRecords {
 export async function readRunRecords(
   { state: open, checkLiveness: lifeOf = checkHolderLocally }: Pick<Place, "state" | "checkLiveness">,
   clusterName: string | null,
+  measuresBackups = false,
 ): Promise<CachedRunRecords | null> {
-  const state = remembered(openOrDeferError(() => open(""), `/${nodeStateDirectory}`));
+  const opened = openOrDeferError(() => open(""), `/${nodeStateDirectory}`);
+  const state = remembered(opened);
   const [own, others] = await Promise.all([orError(state.list("runs")), orError(state.list("clusters"))]);
   const clusters = isAppError(others) ? [] : others;
   if (!isAppError(own) && own.length === 0 && clusters.length === 0) return null;
@@ -57,8 +61,16 @@ export async function readRunRecords(
     const files = isAppError(runs) ? [] : runs.map((run) => `${directory}${journalFile(run)}`);
     await Promise.all(files.map((file) => orError(state.read(file))));
   });
-  const [lock] = await Promise.all([orError(heldLock(state, lifeOf)), ...journals]);
-  return { state, clusters, lock };
+  const measuring =
+    measuresBackups && clusterName !== null
+      ? opened.measureBackups?.(`${clusterStateSubdirectory(clusterName)}/runs`)
+      : undefined;
+  const [lock, space] = await Promise.all([
+    orError(heldLock(state, lifeOf)),
+    measuring && orError(measuring),
+    ...journals,
+  ]);
+  return { state, clusters, lock, ...(space && !isAppError(space) && { backupSpace: space }) };
 }
 
 /**
@@ -91,7 +103,10 @@ function hasValidFields({ what, sinceAt, holder }: LockRecord): boolean {
  * Opens a state directory. If opening fails, returns a placeholder that throws the error on every read.
  * `path` is used in messages.
  */
-export function openOrDeferError(open: () => ReadableState, path: string): ReadableState {
+export function openOrDeferError(
+  open: () => ReadableState,
+  path: string,
+): ReadableState & Pick<StateDirectory, "measureBackups"> {
   try {
     return open();
   } catch (error) {

@@ -38,6 +38,8 @@ export interface Needs extends GatherOptions {
   readonly afterRead?: "close" | "disconnect" | "keep";
   /** Journals, locks and the temporary files of runs. */
   readonly runs?: boolean;
+  /** The disk space that the etcd backups of old runs use. Requires `runs`. */
+  readonly oldBackups?: boolean;
   /** The user certificates that `kubeconfig issue` and `refresh` have signed. */
   readonly issuedUsers?: boolean;
   /** Adds to the facts of a single node with an expired certificate any evidence that its clock jumped forward. */
@@ -58,6 +60,17 @@ export interface NodeSnapshot extends NodeRunRecords {
   readonly discovery: NodeDiscovery;
 }
 
+/** The etcd backups in one directory that `runs prune` can delete. */
+export interface OldBackups {
+  /** Empty for the operator's machine. */
+  readonly node: NodeName;
+  readonly path: string;
+  readonly bytes: number;
+  readonly freeBytes: number;
+  /** The value of `--keep` that retains the newest successful run with an etcd backup, and all later runs. */
+  readonly keep: number;
+}
+
 export interface UnreadNode {
   readonly place: Place;
   readonly name: NodeName;
@@ -74,6 +87,7 @@ export interface Snapshot extends LiveState {
   /** The merged facts of `nodes`. Null if there are none. */
   readonly facts: Facts | null;
   readonly runs: readonly RunGroupState[];
+  readonly oldBackups?: readonly OldBackups[];
   /** The files of all nodes. */
   readonly store: FileReader;
   /** The state directory with the target's plans and journals. It also reads each file once. */

@@ -108,6 +108,19 @@ state_list() {
   finish
 }
 
+# Responds with the user ID, the file system's block counts, and a line "BYTES ./RUN/PATH" for each file of an etcd backup.
+state_measure() {
+  enter_state look
+  cd "./$file" 2>/dev/null || answer missing
+  set +f
+  set --
+  for name in ./*/etcd-* ./*/etcd-*/member/*/*; do
+    [ ! -f "$name" ] || set -- "$@" "$name"
+  done
+  [ $# -gt 0 ] || answer missing
+  answer sizes "$me" "$(stat -f -c '%S %b %f %a' . 2>/dev/null)" "$(stat -c '%s %n' "$@" 2>/dev/null)"
+}
+
 state_remove() {
   enter_state look
   if ! exists "./$file"; then

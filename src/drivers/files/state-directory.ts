@@ -18,6 +18,7 @@ import type { Permissions } from "../../core/model/run/file-record.ts";
 import type { Failpoints } from "../../engine/ports/environment.ts";
 import type { StateDirectory } from "../../engine/ports/state.ts";
 import { errnoOf } from "../system/errno.ts";
+import { measureBackups } from "./backup-space.ts";
 import { systemLabels, type Labels } from "./file-labels.ts";
 import { restrictStateDirectory, makeState, openState } from "./state-base.ts";
 import {
@@ -61,6 +62,11 @@ export function openStateDirectory(path: string, options: StateDirectoryOptions 
       whenPresent(state, file, { missing: null, action: (base) => readFile(state, base, file) }),
     list: (directory) =>
       whenPresent(state, directory, { missing: [], action: (base) => listDirectory(state, base, directory) }),
+    measureBackups: (directory) =>
+      whenPresent(state, directory, {
+        missing: null,
+        action: (base) => measureBackups(state, base, directory),
+      }),
     remove: (file) =>
       whenPresent(state, file, { missing: undefined, action: (base) => removeEntry(state, base, file) }),
     create: (file, bytes) => inside(state, (base) => create(state, base, file, bytes)),

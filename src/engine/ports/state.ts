@@ -27,6 +27,8 @@ export interface StateDirectory {
   remove(file: string): Promise<void>;
   /** Returns the sorted names in a directory; empty if it is absent. */
   list(directory: string): Promise<readonly string[]>;
+  /** Measures the etcd backups in a directory of runs, without reading them. May return null if there are none. */
+  measureBackups?(directory: string): Promise<BackupSpace | null>;
   /**
    * Stores a backup with the given mode, owner, time and labels, so that an operator can restore it with `cp -a`. Does nothing if
    * identical bytes are already there.
@@ -39,6 +41,13 @@ export interface StateDirectory {
     bytes: Uint8Array,
     attributes: WantedAttributes & { readonly folders?: readonly Permissions[] },
   ): Promise<void>;
+}
+
+export interface BackupSpace {
+  /** Omits the runs without an etcd backup in this directory. */
+  readonly bytesByRun: ReadonlyMap<string, number>;
+  /** Null if the file system does not report its free space. */
+  readonly freeBytes: number | null;
 }
 
 export type ProcessLiveness = "alive" | "dead" | "unknown";

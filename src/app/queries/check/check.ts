@@ -16,7 +16,7 @@ import type { ReadableNode } from "../../target/place.ts";
 import type { ProfileChoice } from "../../target/profile-registry.ts";
 import { type Target, singlePlace } from "../../target/target.ts";
 import { checkResult, type CheckRequest, withNextStep } from "./check-result.ts";
-import { evaluateRuns } from "./run-findings.ts";
+import { evaluateRuns, oldBackupsFinding } from "./run-findings.ts";
 
 declare module "../../../core/model/checks/finding.ts" {
   interface FindingParams {
@@ -43,7 +43,7 @@ export async function checkTarget(target: Target, request: CheckRequest): Promis
   const result = await withSelectedCluster(target, request, () =>
     withSnapshot(
       target,
-      { ...checkNeeds, issuedUsers: true, at: request.at, afterRead: "disconnect" },
+      { ...checkNeeds, issuedUsers: true, oldBackups: true, at: request.at, afterRead: "disconnect" },
       async (snapshot) => {
         const ofNodes = await checkSnapshot(snapshot, request);
         return named ? withStepForNamedCluster(ofNodes, named) : ofNodes;
@@ -110,6 +110,7 @@ export function evaluateSnapshot(snapshot: Snapshot, withinMs: number): CheckRes
   const findings = worstFirst([
     ...unread.map(unreachableNodeFinding),
     ...runs.findings,
+    ...(snapshot.oldBackups ?? []).map(oldBackupsFinding),
     ...nodes.flatMap((node) => leftOverTemporaries(node, runs.open)),
     ...stored.findings,
     ...(facts === null

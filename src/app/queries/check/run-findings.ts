@@ -1,4 +1,4 @@
-// Reports unfinished runs, runs in progress, and unreadable journals or locks. Pure.
+// Reports unfinished runs, runs in progress, unreadable journals or locks, and large old runs. Pure.
 import type { RunInterval } from "../../../core/checks/diagnose/knowledge.ts";
 import { fileAddress } from "../../../core/model/address.ts";
 import type { AnyFinding } from "../../../core/model/checks/finding.ts";
@@ -7,6 +7,7 @@ import { codedError, type CodedError } from "../../../core/model/errors.ts";
 import type { Actor } from "../../../core/model/run/run.ts";
 import type { HeldLock } from "../../snapshot/run-records.ts";
 import type { OpenRunState, RunGroupState } from "../../snapshot/run-states.ts";
+import type { OldBackups } from "../../snapshot/snapshot.ts";
 import type { RunPlace } from "../../target/run-copies.ts";
 
 /**
@@ -69,6 +70,7 @@ declare module "../../../core/model/checks/finding.ts" {
       /** Set if the holder runs on this machine, and `runs follow` prints its output. */
       readonly canFollow?: true;
     };
+    "old-runs-large": Omit<OldBackups, "node">;
     /** The stored runs could not be read, so an interrupted run may be hidden. `node` is empty for the operator's machine. */
     "runs-unreadable": { readonly error: CodedError };
     /** A run's journal is unreadable or damaged. `isEnded`: intact copies of it show that the run has finished. */
@@ -104,6 +106,12 @@ export function evaluateRuns(groups: readonly RunGroupState[]): RunFindings {
     ]),
     proved: groups.flatMap(({ verified }) => verified).toSorted((a, b) => b.until - a.until)[0] ?? null,
   };
+}
+
+/** Returns an informational finding, which affects neither the exit code nor the next step. */
+export function oldBackupsFinding({ node, ...params }: OldBackups): AnyFinding {
+  const address = fileAddress(node, params.path);
+  return { code: "old-runs-large", severity: "info", node, slot: null, name: "runs", address, params };
 }
 
 function findingKey({ node, code, name, params }: AnyFinding): string {

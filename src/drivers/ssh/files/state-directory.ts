@@ -6,7 +6,7 @@ import type { StateFault } from "../../../core/model/faults.ts";
 import { type Reason, foreignText, makeReason } from "../../../core/model/reason.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import { answers, common, hostBase, hostState } from "../../../core/shell/shell.gen.ts";
-import type { StateDirectory } from "../../../engine/ports/state.ts";
+import type { BackupSpace, StateDirectory } from "../../../engine/ports/state.ts";
 import { checkStatePath, incompletePrefix } from "../../files/state-entries.ts";
 import type { Host } from "../../system/host.ts";
 import { assign, quote, minifyShell } from "../../system/quote.ts";
@@ -56,6 +56,7 @@ export function openRemoteStateDirectory({ host, path }: RemoteStateDirectoryOpt
     path: normal,
     read: (file) => read(state, file),
     list: (directory) => list(state, directory),
+    measureBackups: (directory) => measureBackups(state, directory),
     remove: async (file) => {
       if (file === "") throw new TypeError("the state directory itself is not removed");
       await callState(state, { call: "state_remove", file, results: ["done", "missing"] });
@@ -155,6 +156,22 @@ async function list(state: State, directory: string): Promise<readonly string[]>
     results,
   });
   return kind === "missing" ? [] : names.map(decodeScriptField).sort();
+}
+
+async function measureBackups(state: State, directory: string): Promise<BackupSpace | null> {
+  const [kind, ...fields] = await callState(state, {
+    call: "state_measure",
+    file: directory,
+    answerBytes: 1024 * 1024,
+    results: ["sizes", "missing"],
+  });
+  if (kind === "missing") return null;
+  const [uid, disk = "", files = ""] = fields.map(decodeScriptField);
+  const [blockBytes = 0, blocks = 0, free = 0, available = 0] = disk.split(" ").map(Number);
+  const bytesByRun = new Map<string, number>();
+  for (const [, bytes, run = ""] of files.matchAll(/^(\d+) \.\/([^/\n]+)\//gm))
+    bytesByRun.set(run, (bytesByRun.get(run) ?? 0) + Number(bytes));
+  return { bytesByRun, freeBytes: blocks === 0 ? null : (uid === "0" ? free : available) * blockBytes };
 }
 
 /** Creates a file atomically. Returns false if it already exists. */

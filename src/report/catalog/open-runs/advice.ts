@@ -62,6 +62,9 @@ export const openRunsAdvice = {
         ]),
       ];
     },
+    "old-runs-large": ({ params, tool }) => [
+      run("prune-large-runs", tool(`runs prune ${flags.keep} ${params.keep} ${flags.olderThan} 0d`)),
+    ],
     "runs-unreadable": ({ params, tool }) => [...adviseCodedError(params.error, tool), checkAgain(tool)],
     "journal-unreadable": ({ params: { run: id, own, error, isEnded }, node, path, tool }) => [
       ...(isEnded ? [] : adviseCodedError(error, toolForRun(own === undefined ? {} : { own }, tool))),

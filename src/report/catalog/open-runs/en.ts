@@ -3,6 +3,7 @@ import type { FindingParams } from "../../../core/model/checks/finding.ts";
 import { formatDate } from "../../time.ts";
 import { errors } from "../errors/en.ts";
 import { saidError } from "../message-parts.ts";
+import { mib } from "../phrases/en.ts";
 import type { TopicWords } from "../topic.ts";
 import type { Texts } from "../types.ts";
 
@@ -51,6 +52,15 @@ export const openRunsWords = {
           "only if the process that holds the lock is no longer running, finish the run",
         "roll-back-abandoned-run":
           "or, only if the process that holds the lock is no longer running, roll back the run",
+      },
+    },
+    "old-runs-large": {
+      meaning: "The etcd backups of old runs exceed a tenth of the free space on their disk.",
+      message: ({ params: { path, bytes, freeBytes } }) =>
+        `the etcd backups of old runs use ${mib(bytes)} in ${path}, and the disk has ${mib(freeBytes)} free`,
+      actions: {
+        "prune-large-runs":
+          "if you no longer need to roll back the old runs, delete them; the newest etcd backup is kept",
       },
     },
     "runs-unreadable": {

@@ -3,6 +3,7 @@ import type { FindingParams } from "../../../core/model/checks/finding.ts";
 import { formatDateIso as date } from "../../time.ts";
 import { errors } from "../errors/zh.ts";
 import { saidError } from "../message-parts.ts";
+import { mib } from "../phrases/en.ts";
 import type { Translation } from "../topic.ts";
 import type { openRunsWords as englishWords } from "./en.ts";
 
@@ -53,6 +54,12 @@ export const openRunsWords: Translation<typeof englishWords> = {
         "finish-abandoned-run": "仅当持有锁的进程已不存在时，完成该运行",
         "roll-back-abandoned-run": "或者，仅当持有锁的进程已不存在时，回滚该运行",
       },
+    },
+    "old-runs-large": {
+      meaning: "旧运行的 etcd 备份超过了所在磁盘可用空间的十分之一。",
+      message: ({ params: { path, bytes, freeBytes } }) =>
+        `旧运行的 etcd 备份在 ${path} 中占用 ${mib(bytes)}，该磁盘的可用空间为 ${mib(freeBytes)}`,
+      actions: { "prune-large-runs": "如果不再需要回滚旧的运行，可将其删除；最新的 etcd 备份会保留" },
     },
     "runs-unreadable": {
       meaning: "无法读取运行记录，可能遗漏中断的运行。",
