@@ -1,5 +1,5 @@
 // A running node behind a real sshd. All its processes listen on loopback only.
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -148,8 +148,12 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       await etcd.process.stop();
       const { dataDir } = etcd.process;
       const directory = "/elsewhere/var/lib/perennial/clusters/c/runs/r1/etcd-data";
-      const direct = await openEtcdMember("/").coldCopy(dataDir, join(freshFolder(), "etcd-data"));
-      for (const _ of [1, 2]) expect(await made.live.etcd.coldCopy(dataDir, directory)).toEqual(direct);
+      const direct = await openEtcdMember("/").coldCopy(
+        { dataDirectory: dataDir },
+        join(freshFolder(), "etcd-data"),
+      );
+      for (const _ of [1, 2])
+        expect(await made.live.etcd.coldCopy({ dataDirectory: dataDir }, directory)).toEqual(direct);
       const files = (await made.live.etcd.copied?.(directory, direct.sha256)) ?? [];
       expect(files.map(({ name }) => name)).toContain("member/snap/db");
       const there = join(state, "runs/r1/etcd-data");
@@ -157,19 +161,21 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       expect(readFileSync(db).equals(readFileSync(join(dataDir, "member/snap/db")))).toBe(true);
       const modes = [db, join(there, "member/wal"), there, state].map((path) => statSync(path).mode & 0o777);
       expect(modes).toEqual([0o600, 0o700, 0o700, 0o700]);
-      expect(existsSync(`${there}.new`)).toBe(false);
+      expect(readdirSync(join(there, ".."))).toEqual(["etcd-data"]);
     });
 
     it("is not copied if its data is incomplete, and the older copy is kept", async () => {
       const data = freshFolder();
       mkdirSync(join(data, "member/snap"), { recursive: true });
       const directory = "/var/lib/perennial/runs/r1/etcd-data";
-      await expect(made.live.etcd.coldCopy(data, directory)).rejects.toMatchObject({
+      await expect(made.live.etcd.coldCopy({ dataDirectory: data }, directory)).rejects.toMatchObject({
         code: "snapshot-failed",
         params: { step: directory, reason: `member/snap/db, member/wal is missing in ${data}` },
       });
       expect(existsSync(join(state, "runs/r1/etcd-data/member/snap/db"))).toBe(true);
-      await expect(made.live.etcd.coldCopy(data, "/var/lib/x")).rejects.toBeInstanceOf(TypeError);
+      await expect(made.live.etcd.coldCopy({ dataDirectory: data }, "/var/lib/x")).rejects.toBeInstanceOf(
+        TypeError,
+      );
     });
   });
 

@@ -217,6 +217,8 @@ describe("a disk that is", needs("mounts"), () => {
   );
 });
 
+const filesOnly = { node: undefined, isForEtcd: undefined, reserve: undefined };
+
 describe("a state directory whose disk is", needs("mounts"), () => {
   it("full from the start is refused, and no run is created", async () => {
     const root = expiredMaster();
@@ -225,7 +227,7 @@ describe("a state directory whose disk is", needs("mounts"), () => {
     await expectRefused(
       root,
       `/${state}`,
-      catalogPattern(en.errors["state-full"], { lacks: "bytes", keeps: "run", free: 0 }),
+      catalogPattern(en.errors["state-full"], { ...filesOnly, lacks: "bytes", keeps: "run", free: 0 }),
       4,
     );
     expect(lockState(root)).toBe("none");
@@ -241,7 +243,7 @@ describe("a state directory whose disk is", needs("mounts"), () => {
     const path = join(root, state);
     const [error, ...hints] = err.split("\n");
     expect(error).toMatch(
-      regex`^error: ${catalogPattern(en.errors["state-full"], { lacks: "bytes", keeps: "run", path, free: 4096 })}$`,
+      regex`^error: ${catalogPattern(en.errors["state-full"], { ...filesOnly, lacks: "bytes", keeps: "run", path, free: 4096 })}$`,
     );
     expect(hints.join("\n")).toBe(
       [
@@ -255,13 +257,19 @@ describe("a state directory whose disk is", needs("mounts"), () => {
     const elsewhere = freshFolder();
     const chinese = await runCli([...renewal, "--root", root], { lang: "zh" });
     expect(chinese.err).toMatch(
-      catalogPattern(zh.errors["state-full"], { lacks: "bytes", keeps: "run", free: 4096 }),
+      catalogPattern(zh.errors["state-full"], { ...filesOnly, lacks: "bytes", keeps: "run", free: 4096 }),
     );
     // The lock stays on the node, and its own disk is still full.
     const other = await on(root, ...renewal, "--state-dir", elsewhere);
     expect(other.code).toBe(4);
     expect(other.err).toMatch(
-      catalogPattern(en.errors["state-full"], { lacks: "bytes", keeps: "lock", path, needed: 32 * 1024 }),
+      catalogPattern(en.errors["state-full"], {
+        ...filesOnly,
+        lacks: "bytes",
+        keeps: "lock",
+        path,
+        needed: 32 * 1024,
+      }),
     );
     fill(join(root, state), 16);
     expect(await on(root, ...renewal, "--state-dir", elsewhere)).toMatchObject({ code: 0, err: "" });
@@ -277,6 +285,7 @@ describe("a state directory whose disk is", needs("mounts"), () => {
     expect(refused.code).toBe(4);
     expect(refused.err).toMatch(
       catalogPattern(en.errors["state-full"], {
+        ...filesOnly,
         lacks: "bytes",
         keeps: "run",
         path: join(disk, "deep/state"),

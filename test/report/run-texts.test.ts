@@ -219,6 +219,17 @@ describe("etcd's data", () => {
     expect(progress.linesFor(saved("snapshot", "etcd-snapshot.db")).map(formatProgressLine)).toEqual([
       `[snapshot] ${en.live.events.snapshot("/home/op/prod/runs/R1/etcd-snapshot.db", 7, "snapshot")}`,
     ]);
+    const snapshot = {
+      form: "snapshot",
+      file: "s.db",
+      bytes: 7,
+      sha256: "",
+      hasV2Data: false,
+      node: "m2",
+    } as const;
+    expect(progress.linesFor({ type: "snapshot-taken", snapshot }).map(formatProgressLine)).toEqual([
+      `[snapshot] ${en.live.events.snapshot(`m2:${dir}/runs/R1/s.db`, 7, "snapshot")}`,
+    ]);
     expect(progress.linesFor(saved("cold-copy", "etcd-data")).map(formatProgressLine)).toEqual([
       `[snapshot] ${en.live.events.snapshot(`m2:${dir}/runs/R1/etcd-data`, 7, "cold-copy")}`,
     ]);

@@ -8,6 +8,7 @@ import { makeReason } from "../../core/model/reason.ts";
 import { clusterStateSubdirectory } from "../../core/model/run/state-paths.ts";
 import { withPlannedProcesses } from "../../core/plan/common/planned-processes.ts";
 import { commandsInPlan, hasLiveSteps, nodesOfStage, listLockedNodes } from "../../core/plan/common/steps.ts";
+import { withKeyProgress } from "../../drivers/system/key-progress.ts";
 import { systemProcesses } from "../../drivers/system/processes.ts";
 import {
   failpointsFromEnvironment,
@@ -171,7 +172,11 @@ export function buildEnginePorts(target: Target, { nodes, stores, live }: Opened
 }
 
 export function systemPorts(): Omit<EtcdPorts, "store"> {
-  return { clock: systemClock, randomness: systemRandomness, keys: threadPoolKeyGenerator() };
+  return {
+    clock: systemClock,
+    randomness: systemRandomness,
+    keys: withKeyProgress(threadPoolKeyGenerator()),
+  };
 }
 
 /**

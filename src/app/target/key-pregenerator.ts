@@ -7,6 +7,7 @@ import type { Plan, RenewRequest } from "../../core/model/plan/plan.ts";
 import { formatKeySpec, parseKeySpec, type PrivateKey, readKeySpec } from "../../core/pki/keys.ts";
 import { keepsKey } from "../../core/plan/common/preserved-properties.ts";
 import { issueSteps } from "../../core/plan/common/steps.ts";
+import { withKeyProgress } from "../../drivers/system/key-progress.ts";
 import { threadPoolKeyGenerator } from "../../drivers/system/system-ports.ts";
 import type { KeyGenerator } from "../../engine/ports/environment.ts";
 
@@ -46,7 +47,7 @@ export function createKeyPregenerator(generator: KeyGenerator = threadPoolKeyGen
   }
   const expectSlots = (slots: readonly SlotFacts[]): void =>
     setWanted(wanted + slots.filter(usesAlgorithm).length);
-  return {
+  return withKeyProgress<KeyPregenerator>({
     expect: (facts, request) => expectSlots(listLikelyRenewed(facts, request)),
     expectSlots,
     expectPlan(plan) {
@@ -61,7 +62,7 @@ export function createKeyPregenerator(generator: KeyGenerator = threadPoolKeyGen
       return started.shift() ?? generator.generate(spec);
     },
     close: () => setWanted(0),
-  };
+  });
 }
 
 function listLikelyRenewed(facts: Facts, request: RenewRequest): readonly SlotFacts[] {

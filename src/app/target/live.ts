@@ -16,6 +16,7 @@ import { type Failure, bad, unknown } from "../../core/model/observation.ts";
 import { isExpired } from "../../core/model/pki/validity.ts";
 import { foreignText, makeReason, joinReasons } from "../../core/model/reason.ts";
 import { openEtcdMember } from "../../drivers/etcd/etcd-member.ts";
+import { createDiskReader } from "../../drivers/files/node-disk.ts";
 import { openApiServer } from "../../drivers/kubernetes/probes/api-server.ts";
 import { openNodeNetwork } from "../../drivers/network/node-network.ts";
 import { type ClientPairs, openProbes } from "../../drivers/network/probes.ts";
@@ -53,7 +54,7 @@ export interface OpenLiveOptions extends LiveChoice {
 /** Creates the interfaces that probe and restart the discovered processes of the local node. No connection is made yet. */
 export function openLive(
   { root, stateDirectory, runtime, commands, clients }: OpenLiveOptions,
-  { processes, runtimeEndpoint }: LiveInventory,
+  { processes, runtimeEndpoint, evictionThresholds }: LiveInventory,
 ): LiveNodePorts {
   // The host needs no closing, because its shells exit with this process.
   const host = openLocalHost({ name: hostname() });
@@ -72,6 +73,7 @@ export function openLive(
     probes: openProbes({ clients }),
     shortTimeoutProbes: openProbes({ clients, deadlineMs: getDeadlineMs("expiredProbe") }),
     etcd: openEtcdMember(root),
+    readDisk: createDiskReader(host, evictionThresholds, root),
     api: openApiServer(),
     network: openNodeNetwork(host),
     timer: systemTimer,

@@ -2,7 +2,9 @@
 import { posix } from "node:path";
 import type { CommandsByProcess, LiveInventory } from "../../core/model/cluster/live.ts";
 import { openEtcdMember } from "../../drivers/etcd/etcd-member.ts";
+import { createNodeSnapshotter } from "../../drivers/etcd/node-snapshot.ts";
 import { remoteColdCopy, remoteCopyReader, remoteSize } from "../../drivers/etcd/remote-cold-copy.ts";
+import { createDiskReader } from "../../drivers/files/node-disk.ts";
 import { openApiServer } from "../../drivers/kubernetes/probes/api-server.ts";
 import { dialThrough, isTunnelRefused } from "../../drivers/network/dial.ts";
 import { openNodeNetwork } from "../../drivers/network/node-network.ts";
@@ -25,8 +27,8 @@ export interface RemoteLiveOptions {
 
 /**
  * Creates the interfaces that probe and restart a remote node's processes through the SSH connection `host`, which the caller
- * must close. No connection is made yet. TLS is terminated on this machine, and etcd snapshots are stored here. If an etcd member
- * is stopped, its data is instead copied to the run's directory on the node.
+ * must close. No connection is made yet. TLS is terminated on this machine, and etcd snapshots are stored here. During an outage,
+ * etcd's data is instead saved in the run's directory on the node.
  */
 export function openRemoteLive(
   host: Host,
@@ -54,8 +56,10 @@ export function openRemoteLive(
       dial,
       coldCopy: remoteColdCopy(copies),
       copied: remoteCopyReader(copies),
+      saveOnNode: createNodeSnapshotter(copies),
       size: remoteSize(host),
     }),
+    readDisk: createDiskReader(host, inventory.evictionThresholds),
     api: openApiServer(dial),
     network: openNodeNetwork(host),
     timer: systemTimer,

@@ -82,7 +82,7 @@ async function adopt(
   const body = { type: "adopted", actor: self(), from: node } as const;
   const { text } = encodeEntries([...newest.entries, { at, token, body }]);
   await main.replace(journalFile(run), new TextEncoder().encode(text));
-  const hasSnapshot = view.snapshots.some(({ form }) => form === "snapshot");
+  const hasSnapshot = view.snapshots.some((one) => one.form === "snapshot" && one.node === undefined);
   return { run, from: node, begunBy: view.actor, hasSnapshot };
 }
 

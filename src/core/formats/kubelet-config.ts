@@ -27,6 +27,10 @@ export interface KubeletConfig {
   /** A Go duration; the kubelet's default is 20s. */
   readonly fileCheckFrequency?: string;
   readonly clusterDomain?: string;
+  /** The thresholds for free disk space, by signal. Empty if the field lists only other signals. */
+  readonly evictionHard?: Readonly<Record<string, string | undefined>>;
+  readonly evictionSoft?: Readonly<Record<string, string | undefined>>;
+  readonly mergeDefaultEvictionSettings?: boolean;
 }
 
 /**
@@ -54,7 +58,19 @@ export function parseKubeletConfig(bytes: Uint8Array): KubeletConfig {
     containerRuntimeEndpoint: textField(config, "containerRuntimeEndpoint", "configuration"),
     fileCheckFrequency: textField(config, "fileCheckFrequency", "configuration"),
     clusterDomain: textField(config, "clusterDomain", "configuration"),
+    evictionHard: readDiskThresholds(config, "evictionHard"),
+    evictionSoft: readDiskThresholds(config, "evictionSoft"),
+    mergeDefaultEvictionSettings: booleanField(config, "mergeDefaultEvictionSettings", "configuration"),
   });
+}
+
+function readDiskThresholds(config: YamlMap, key: string): KubeletConfig["evictionHard"] {
+  const node = child(config, key);
+  if (node?.kind !== "map") return undefined;
+  const entries = ["nodefs.available", "imagefs.available"].map(
+    (name) => [name, scalarText(node, name)] as const,
+  );
+  return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
 }
 
 function scalarText(config: YamlMap, key: string): string | undefined {

@@ -17,8 +17,18 @@ type ConditionKind =
   | "keys-loaded"
   | "signature";
 
+/** Work whose progress is measured: etcd's data in bytes, and keys by number. */
+type MeasuredKind = "etcd-data" | "new-keys";
+
+export interface Progress {
+  readonly done: number;
+  /** Zero until it is known. */
+  readonly total: number;
+}
+
 export interface Activity {
-  readonly kind: CallKind | ConditionKind;
+  readonly kind: CallKind | ConditionKind | MeasuredKind;
+  readonly getProgress?: () => Progress;
   /** Names, paths and addresses. It is printed, so it must not contain a script, a query, a header or any content. */
   readonly subject?: string | undefined;
   readonly node?: string | undefined;

@@ -309,7 +309,13 @@ export interface ErrorParams {
   "state-full": {
     readonly path: string;
     readonly on: string;
-    readonly keeps: "run" | "lock";
+    /** `backup` is a node's own directory in a run with a cluster file. */
+    readonly keeps: "run" | "lock" | "backup";
+    readonly node?: string;
+    /** Set if the run would fit without the backup of etcd. */
+    readonly isForEtcd?: true;
+    /** The free bytes below which the kubelet evicts pods, in addition to `needed`. */
+    readonly reserve?: number;
     readonly lacks: "bytes" | "inodes";
     readonly needed: number;
     readonly free: number;

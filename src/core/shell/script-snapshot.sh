@@ -28,7 +28,9 @@ etcdctl_words() {
 }
 
 copy_cold() {
-  rm -rf "$W/etcd-data.new" && cp -a "$ROOT$etcd_data" "$W/etcd-data.new" && rm -rf "$W/etcd-data" && mv "$W/etcd-data.new" "$W/etcd-data"
+  rm -rf "$W/etcd-data.new" && cp -a "$ROOT$etcd_data" "$W/etcd-data.new" || return 1
+  [ -z "$etcd_wal" ] || cp -a "$ROOT$etcd_wal/." "$W/etcd-data.new/member/wal" || return 1
+  rm -rf "$W/etcd-data" && mv "$W/etcd-data.new" "$W/etcd-data"
 }
 
 # Removes temporary files, including those that a killed run may have left in the directories mounted into etcd's container.

@@ -32,7 +32,7 @@ export type V2Keys = "present" | "none-in-raft-snapshot" | "unknown";
 
 export interface ColdCopyOptions {
   /** The value of etcd's --wal-dir, if set. Not needed if member/wal is a symbolic link. */
-  readonly walDir?: string;
+  readonly walDir?: string | undefined;
   /** Whether to check for v2 keys. Defaults to true. */
   readonly checksV2Keys?: boolean;
 }

@@ -1,25 +1,27 @@
 // Implements the engine's etcd port: health checks, leader transfer, and verified snapshots and cold copies.
-import { createHash } from "node:crypto";
-import { constants } from "node:fs";
-import { copyFile, mkdir, open, rename, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import type { EtcdDirectories } from "../../core/model/cluster/live.ts";
 import type { MemberReading, MemberStatus } from "../../core/model/cluster/quorum.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
-import { AppError, isAppError, orError } from "../../core/model/errors.ts";
+import { isAppError, orError } from "../../core/model/errors.ts";
 import type { Failure } from "../../core/model/observation.ts";
-import { makeReason } from "../../core/model/reason.ts";
-import type { DataSize, EtcdMember, SavedEtcdData, EtcdTarget } from "../../engine/ports/live.ts";
-import { writeFailed } from "../files/directory-handles.ts";
+import type { EtcdMember, SavedEtcdData, EtcdTarget } from "../../engine/ports/live.ts";
 import type { Dial } from "../network/dial.ts";
 import { isTimeout } from "../network/grpc-status.ts";
+import { trackProgress } from "../system/activities.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
 import { classifyEtcdError } from "./classify-etcd-error.ts";
-import { listColdCopyFiles as listColdFiles } from "./etcd-cold-copy.ts";
 import { requestSequentially, requestHedged } from "./etcd-endpoints.ts";
-import { type Etcd, type EtcdOptions, writeVerifiedSnapshot } from "./etcd.ts";
-import { createSnapshotFile, syncDirectoryAt } from "./snapshot-file.ts";
+import type { Etcd, EtcdOptions } from "./etcd.ts";
+import { localColdCopy, measureLocalData } from "./local-cold-copy.ts";
+import type { SaveOnNode } from "./node-snapshot.ts";
+import { createSnapshotFile, moveIntoPlace } from "./snapshot-file.ts";
+import { writeVerifiedSnapshot } from "./verified-snapshot.ts";
 
 const v2FileName = "etcd-v2-keys.json";
+/** Node.js extends a window when half of it is used. That half must exceed the 2 MiB that OpenSSH sends per round trip. */
+const snapshotWindowBytes = 8 * 2 ** 20;
 
 /** The connection and file operations for an etcd member on a remote machine. */
 export interface RemoteEtcdAccess {
@@ -27,6 +29,7 @@ export interface RemoteEtcdAccess {
   /** Copies the member's data files to a location that the driver chooses. Absent if its files are not accessible. */
   readonly coldCopy?: EtcdMember["coldCopy"];
   readonly copied?: NonNullable<EtcdMember["copied"]>;
+  readonly saveOnNode?: SaveOnNode;
   readonly size?: NonNullable<EtcdMember["size"]>;
 }
 
@@ -36,6 +39,11 @@ export interface RemoteEtcdAccess {
  */
 export function openEtcdMember(dataRoot: string, remote?: RemoteEtcdAccess): EtcdMember {
   const within = (deadlineMs: number): EtcdOptions => ({ deadlineMs, dial: remote?.dial });
+  const inRoot = ({ dataDirectory, walDirectory }: EtcdDirectories): EtcdDirectories => ({
+    dataDirectory: join(dataRoot, dataDirectory),
+    ...(walDirectory && { walDirectory: join(dataRoot, walDirectory) }),
+  });
+  const saveOnNode = remote?.saveOnNode;
   return {
     checkHealth: (target, signal) =>
       captureFailure(() =>
@@ -44,8 +52,10 @@ export function openEtcdMember(dataRoot: string, remote?: RemoteEtcdAccess): Etc
         ),
       ),
     snapshot: (target, file, signal) =>
-      requestSequentially(target, within(getDeadlineMs("etcdSnapshot")), (etcd) =>
-        snapshot(etcd, file, signal),
+      requestSequentially(
+        target,
+        { ...within(getDeadlineMs("etcdSnapshot")), windowBytes: snapshotWindowBytes },
+        (etcd) => snapshot(etcd, { path: file, node: remote?.dial.node }, signal),
       ),
     readStatus: (target, signal) => readMember(target, within(getDeadlineMs("etcdRequest")), signal),
     moveLeader: (target, memberId, signal) =>
@@ -68,10 +78,19 @@ export function openEtcdMember(dataRoot: string, remote?: RemoteEtcdAccess): Etc
           etcd.memberUpdate(BigInt(id), peerUrls, withSignal(signal)),
         ),
       ).then((failure) => failure?.reason ?? null),
-    size: remote?.size ?? ((dataDirectory) => sizeOf(join(dataRoot, dataDirectory))),
+    size: remote?.size ?? ((source) => measureLocalData(inRoot(source))),
     coldCopy:
-      remote?.coldCopy ??
-      ((dataDirectory, directory, signal) => coldCopy(join(dataRoot, dataDirectory), directory, signal)),
+      remote?.coldCopy ?? ((source, directory, signal) => localColdCopy(inRoot(source), directory, signal)),
+    ...(saveOnNode && {
+      snapshotOnNode: (target, request, signal) =>
+        requestSequentially(target, within(getDeadlineMs("etcdSnapshot")), (etcd) =>
+          saveOnNode(etcd, {
+            ...request,
+            signal,
+            saveV2Keys: () => saveV2Keys(etcd, dirname(request.file), signal),
+          }),
+        ),
+    }),
     ...(remote?.copied ? { copied: remote.copied } : {}),
   };
 }
@@ -104,9 +123,15 @@ async function readMember(
   };
 }
 
-async function snapshot(etcd: Etcd, path: string, signal?: AbortSignal): Promise<SavedEtcdData> {
+async function snapshot(
+  etcd: Etcd,
+  { path, node }: { readonly path: string; readonly node: string | undefined },
+  signal?: AbortSignal,
+): Promise<SavedEtcdData> {
   const { sizeBytes, sha256 } = await written(path, (file) =>
-    writeVerifiedSnapshot(etcd, file, withSignal(signal)),
+    trackProgress({ kind: "etcd-data", node }, (onProgress) =>
+      writeVerifiedSnapshot(etcd, file, { ...withSignal(signal), onProgress }),
+    ),
   );
   return { bytes: sizeBytes, sha256, ...(await saveV2Keys(etcd, dirname(path), signal)) };
 }
@@ -143,120 +168,6 @@ async function written<T>(
   } finally {
     await file.close();
   }
-}
-
-/** Renames a file or directory and syncs its parent, so that the change survives a power loss. */
-async function moveIntoPlace(from: string, to: string): Promise<void> {
-  try {
-    await rename(from, to);
-    await syncDirectoryAt(dirname(to));
-  } catch (error) {
-    throw writeFailed(to, "rename", error);
-  }
-}
-
-/** Returns the size of the member's data. Missing files count as zero; the copy reports them later. */
-async function sizeOf(dataDirectory: string): Promise<DataSize> {
-  const { files } = await listColdFiles(dataDirectory, { checksV2Keys: false }).catch((error: unknown) => {
-    if (isAppError(error, "store-unreadable")) return { files: [] };
-    throw error;
-  });
-  const sum = (some: typeof files): number => some.reduce((bytes, { sizeBytes }) => bytes + sizeBytes, 0);
-  return { database: sum(files.filter(({ name }) => name === "member/snap/db")), all: sum(files) };
-}
-
-async function coldCopy(
-  dataDirectory: string,
-  directory: string,
-  signal?: AbortSignal,
-): Promise<SavedEtcdData> {
-  const { files, missing, v2Keys } = await listColdFiles(dataDirectory);
-  if (missing.length > 0)
-    throw new AppError("snapshot-failed", {
-      step: directory,
-      reason: makeReason("files-missing-in", { files: missing.join(", "), directory: dataDirectory }),
-    });
-  const temporary = `${directory}.new`;
-  await rm(temporary, { recursive: true, force: true });
-  const hashes: string[] = [];
-  try {
-    for (const { path, name } of files) {
-      signal?.throwIfAborted();
-      hashes.push(`${await copyOne(path, join(temporary, name))}  ${name}\n`);
-    }
-  } catch (error) {
-    await rm(temporary, { recursive: true, force: true });
-    throw error;
-  }
-  await rm(directory, { recursive: true, force: true });
-  await moveIntoPlace(temporary, directory);
-  const bytes = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-  const sha256 = createHash("sha256").update(hashes.join("")).digest("hex");
-  return { bytes, sha256, hasV2Data: v2Keys === "present" };
-}
-
-/** Copies a file with mode 0600, syncs it and verifies it. Returns the SHA-256 of the copy in hex. */
-async function copyOne(from: string, to: string): Promise<string> {
-  try {
-    await mkdir(dirname(to), { recursive: true, mode: 0o700 });
-    await copyFile(from, to, constants.COPYFILE_EXCL);
-    const copy = await open(to, "r+");
-    try {
-      await copy.chmod(0o600);
-      await copy.sync();
-    } finally {
-      await copy.close();
-    }
-    await syncDirectoryAt(dirname(to));
-    const [original, copied] = [await hashOf(from), await hashOf(to)];
-    if (original === copied || (await hasOnlyGrown(from, to))) return copied;
-    throw new AppError("snapshot-failed", {
-      step: to,
-      reason: makeReason("etcd-still-writing"),
-    });
-  } catch (error) {
-    throw writeFailed(to, "copy", error);
-  }
-}
-
-/**
- * Checks whether a WAL file was only appended to since it was copied: the copy matches up to some offset and has only zeros after
- * it. A member without a leader still writes occasional records.
- */
-async function hasOnlyGrown(from: string, to: string): Promise<boolean> {
-  if (!from.endsWith(".wal")) return false;
-  const [original, copy] = await Promise.all([open(from, "r"), open(to, "r")]);
-  try {
-    const [now, copied] = [Buffer.alloc(2 ** 20), Buffer.alloc(2 ** 20)];
-    let isBehind = false;
-    for (let at = 0; ; at += copied.length) {
-      const [{ bytesRead: size }] = await Promise.all([
-        copy.read(copied, 0, copied.length, at),
-        original.read(now, 0, now.length, at),
-      ]);
-      if (size === 0) return true;
-      const same: number = isBehind ? 0 : sameBytes(now, copied, size);
-      isBehind ||= same < size;
-      if (copied.subarray(same, size).some((byte) => byte !== 0)) return false;
-    }
-  } finally {
-    await Promise.all([original.close(), copy.close()]);
-  }
-}
-
-/** Returns the length of the common prefix of two buffers. */
-function sameBytes(one: Buffer, other: Buffer, size: number): number {
-  if (one.subarray(0, size).equals(other.subarray(0, size))) return size;
-  let at = 0;
-  while (one[at] === other[at]) at += 1;
-  return at;
-}
-
-async function hashOf(path: string): Promise<string> {
-  const hash = createHash("sha256");
-  const file = await open(path, "r");
-  for await (const chunk of file.createReadStream() as AsyncIterable<Uint8Array>) hash.update(chunk);
-  return hash.digest("hex");
 }
 
 function withSignal(signal?: AbortSignal): { readonly signal?: AbortSignal } {

@@ -1,13 +1,15 @@
 // A client for one etcd member. Uses gRPC and falls back to the JSON gateway if gRPC is blocked.
-import { createHash } from "node:crypto";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import type { SnapshotFault } from "../../core/model/faults.ts";
-import { type Reason, makeReason } from "../../core/model/reason.ts";
 import type { Dial } from "../network/dial.ts";
 import { grpcStatus } from "../network/grpc-status.ts";
-import { openGrpc, type GrpcConnection, type GrpcMethod, type GrpcTarget } from "../network/grpc.ts";
+import {
+  type CallOptions,
+  openGrpc,
+  type GrpcConnection,
+  type GrpcMethod,
+  type GrpcTarget,
+} from "../network/grpc.ts";
 import { decodeMessage, encodeMessage, type ProtoField } from "../network/protobuf.ts";
-import { readBoltHead, boltHeadBytes } from "./bolt-meta.ts";
 import { requestGateway, gatewayPrefixes, type GatewayPrefix } from "./etcd-gateway.ts";
 import { fetchEtcdHealth, type EtcdHealth } from "./etcd-health.ts";
 import {
@@ -35,6 +37,8 @@ export interface EtcdOptions {
   readonly deadlineMs: number;
   /** Opens the connection. Defaults to connecting directly from this machine. */
   readonly dial?: Dial | undefined;
+  /** See `GrpcOptions.windowBytes`. */
+  readonly windowBytes?: number;
 }
 
 export interface EtcdRequestOptions {
@@ -63,10 +67,9 @@ export interface Etcd {
   linearizableRead(options?: EtcdRequestOptions): Promise<WithTransport<{ readonly wasPermitted: boolean }>>;
   /**
    * Streams a snapshot (Maintenance/Snapshot, gRPC only). As with `etcdctl snapshot save`, the last 32 bytes are the SHA-256 of
-   * the rest.
-   * @throws AppError snapshot-damaged at the end if the hash does not match
+   * the rest, which the caller must verify.
    */
-  snapshot(options?: EtcdRequestOptions): AsyncIterable<Uint8Array>;
+  snapshot(options?: CallOptions): AsyncIterable<Uint8Array>;
   /**
    * Transfers leadership (Maintenance/MoveLeader, gRPC only). Must be sent to the leader.
    * @throws AppError etcd-not-supported before 3.3
@@ -84,8 +87,8 @@ export interface Etcd {
 export type WithTransport<T> = T & { readonly through: EtcdTransport };
 
 /** Creates a client for one etcd member. It connects on the first request. */
-export function openEtcd(target: GrpcTarget, { deadlineMs, dial }: EtcdOptions): Etcd {
-  const grpc = openGrpc(target, { deadlineMs, dial });
+export function openEtcd(target: GrpcTarget, { deadlineMs, dial, windowBytes }: EtcdOptions): Etcd {
+  const grpc = openGrpc(target, { deadlineMs, dial, windowBytes });
   const closed = new AbortController();
   const send = (etcdRequest: EtcdRequest, options: EtcdRequestOptions = {}) =>
     requestWithFallback({ grpc, target, deadlineMs, dial, closed: closed.signal }, etcdRequest, options);
@@ -104,7 +107,7 @@ export function openEtcd(target: GrpcTarget, { deadlineMs, dial }: EtcdOptions):
       return { through, alarms: readAlarms(answer) };
     },
     linearizableRead: (options) => readOneKey(() => send(etcdRequests.range, options)),
-    snapshot: (options) => verifiedSnapshot(blobsOf(grpc, options), grpc.endpoint),
+    snapshot: (options) => blobsOf(grpc, options),
     moveLeader: (targetId, options) => moveLeader(grpc, targetId, options),
     memberUpdate: async (id, peerUrls, options) => void (await send(toMemberUpdate(id, peerUrls), options)),
     v2Keys: (options = {}) => fetchV2Keys(target, { deadlineMs, dial, ...options }),
@@ -229,7 +232,7 @@ function isMissingRight(error: unknown): error is AppError<"rpc-failed"> {
 }
 
 /** Streams the `blob` (field 3) of each SnapshotResponse. */
-async function* blobsOf(grpc: GrpcConnection, options?: EtcdRequestOptions): AsyncGenerator<Uint8Array> {
+async function* blobsOf(grpc: GrpcConnection, options?: CallOptions): AsyncGenerator<Uint8Array> {
   const pieces = grpc.serverStream("/etcdserverpb.Maintenance/Snapshot", encodeMessage([]), options);
   for await (const piece of pieces) yield decodeMessage(piece).bytes(3);
 }
@@ -255,128 +258,4 @@ async function moveLeader(
       { cause: error },
     );
   }
-}
-
-/** The size of the SHA-256 that etcd appends to a snapshot (etcd server/etcdserver/api/v3rpc/maintenance.go, Snapshot). */
-const trailerBytes = 32;
-
-/** The destination of a snapshot, usually a file. Calls to `write` never overlap. */
-export interface SnapshotSink {
-  /** The name used in errors. */
-  readonly name: string;
-  write(bytes: Uint8Array): Promise<void>;
-  /** Finishes writing. Resolves once the data would survive a power loss. */
-  sync(): Promise<void>;
-  /** Reads the stored data from the beginning. */
-  readBack(): AsyncIterable<Uint8Array>;
-}
-
-export interface SnapshotReceipt {
-  /** The size of the whole file, including the trailing hash. */
-  readonly sizeBytes: number;
-  /** The SHA-256 of the whole file in hex, as `sha256sum` prints it. */
-  readonly sha256: string;
-  readonly pageSizeBytes: number;
-  /** The store's revision just before the snapshot, which contains at least that revision. Null if the status request failed. */
-  readonly revisionAtLeast: bigint | null;
-}
-
-/**
- * Streams a snapshot of etcd, and verifies the snapshot's trailing SHA-256 after the last chunk.
- * @throws AppError snapshot-damaged
- */
-export async function* verifiedSnapshot(
-  blobs: AsyncIterable<Uint8Array>,
-  source: string,
-): AsyncGenerator<Uint8Array> {
-  const check = startCheck(source);
-  for await (const blob of blobs) {
-    check.add(blob);
-    yield blob;
-  }
-  check.finish();
-}
-
-/**
- * Writes a snapshot to the sink, syncs it and reads it back. Verifies the trailing hash, the bbolt header, and that the stored
- * bytes are those received. On failure, the caller must remove the partial output.
- * @throws AppError snapshot-damaged, and the errors of `snapshot` and the sink
- */
-export async function writeVerifiedSnapshot(
-  etcd: Etcd,
-  sink: SnapshotSink,
-  options: { readonly signal?: AbortSignal } = {},
-): Promise<SnapshotReceipt> {
-  const revisionAtLeast = await revisionOf(etcd, options);
-  const sent = createHash("sha256");
-  for await (const blob of etcd.snapshot(options)) {
-    sent.update(blob);
-    await sink.write(blob);
-  }
-  await sink.sync();
-  const check = startCheck(sink.name);
-  for await (const chunk of sink.readBack()) {
-    options.signal?.throwIfAborted();
-    check.add(chunk);
-  }
-  const found = check.finish();
-  const expected = sent.digest("hex");
-  if (found.sha256 !== expected) {
-    throw damaged(
-      sink.name,
-      "read-back-differs",
-      makeReason("value-differs", { found: found.sha256, expected }),
-    );
-  }
-  return { ...found, revisionAtLeast };
-}
-
-/**
- * Returns the current revision, or null if the status request fails. The member may still serve the snapshot, which matters more.
- */
-async function revisionOf(etcd: Etcd, options: { readonly signal?: AbortSignal }): Promise<bigint | null> {
-  try {
-    return (await etcd.status(options)).header.revision;
-  } catch (error) {
-    if (isAppError(error, "rpc-failed") || isAppError(error, "endpoint-unreachable")) return null;
-    throw error;
-  }
-}
-
-interface SnapshotCheck {
-  add(chunk: Uint8Array): void;
-  finish(): Omit<SnapshotReceipt, "revisionAtLeast">;
-}
-
-/** Starts an incremental snapshot check. It hashes all but the last 32 bytes and keeps the bbolt header. */
-function startCheck(source: string): SnapshotCheck {
-  const content = createHash("sha256");
-  const whole = createHash("sha256");
-  let head = Buffer.alloc(0);
-  let tail = Buffer.alloc(0);
-  let sizeBytes = 0;
-  return {
-    add: (chunk) => {
-      whole.update(chunk);
-      sizeBytes += chunk.length;
-      if (head.length < boltHeadBytes) head = Buffer.concat([head, chunk]).subarray(0, boltHeadBytes);
-      const joined = Buffer.concat([tail, chunk]);
-      const hashed = Math.max(0, joined.length - trailerBytes);
-      content.update(joined.subarray(0, hashed));
-      tail = joined.subarray(hashed);
-    },
-    finish: () => {
-      if (sizeBytes < boltHeadBytes + trailerBytes)
-        throw damaged(source, "too-short", makeReason("byte-count", { bytes: sizeBytes }));
-      if (!content.digest().equals(tail))
-        throw damaged(source, "hash-differs", makeReason("byte-count", { bytes: sizeBytes }));
-      const bolt = readBoltHead(head, sizeBytes - trailerBytes);
-      if ("fault" in bolt) throw damaged(source, "not-bbolt", bolt.fault);
-      return { sizeBytes, sha256: whole.digest("hex"), pageSizeBytes: bolt.pageSizeBytes };
-    },
-  };
-}
-
-function damaged(source: string, reason: SnapshotFault, detail: Reason): AppError<"snapshot-damaged"> {
-  return new AppError("snapshot-damaged", { source, reason, detail });
 }

@@ -1,23 +1,23 @@
 // Copies the data of a stopped etcd member on a remote host into the run's directory on that host (0700, files 0600). Until the
 // copy is read, only names, sizes, hashes and a small raft snapshot are transferred.
 import { createHash } from "node:crypto";
-import { posix } from "node:path";
+import type { EtcdDirectories } from "../../core/model/cluster/live.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { type Reason, foreignText, makeReason } from "../../core/model/reason.ts";
-import { coldCopy, coldList } from "../../core/shell/shell.gen.ts";
+import { coldCopy, coldList, etcdBackup } from "../../core/shell/shell.gen.ts";
 import type { EtcdMember, SavedEtcdData } from "../../engine/ports/live.ts";
+import { startActivity } from "../system/activities.ts";
 import type { Host } from "../system/host.ts";
 import { assign, quote, minifyShell } from "../system/quote.ts";
 import { detectV2Keys } from "./etcd-cold-copy.ts";
+import {
+  copyMs,
+  type NodeBackupOptions,
+  toRemoteRunDirectory,
+  toTemporaryPath,
+  withPendingBackup,
+} from "./node-backup.ts";
 
-export interface RemoteColdCopyOptions {
-  readonly host: Host;
-  /** The absolute path of the state directory on the host, such as `/var/lib/perennial`. */
-  readonly stateDirectory: string;
-}
-
-/** The timeout of a copy. It allows for reading an 8 GiB database three times and writing it once. */
-const copyMs = 30 * 60 * 1000;
 const listTimeoutMs = 60_000;
 /** The largest raft snapshot that is fetched to check for v2 keys. Larger ones are assumed to have none. */
 const snapshotLimitBytes = 8 * 2 ** 20;
@@ -27,16 +27,21 @@ const snapshotLimitBytes = 8 * 2 ** 20;
  * verifies the copy. The function takes the path of a local run directory (`.../runs/RUN/...`) and writes to the corresponding
  * path on the host. It rejects with `snapshot-failed`, a connection error, or a TypeError if the path is not in a run directory.
  */
-export function remoteColdCopy({ host, stateDirectory }: RemoteColdCopyOptions): EtcdMember["coldCopy"] {
-  return async (dataDirectory, directory, signal) => {
+export function remoteColdCopy({ host, stateDirectory }: NodeBackupOptions): EtcdMember["coldCopy"] {
+  return async (source, directory, signal) => {
     signal?.throwIfAborted();
     const place = toRemoteRunDirectory(stateDirectory, directory);
-    const values = assign({ data: dataDirectory, state: stateDirectory, folder: place, new: `${place}.new` });
-    const { stdout } = await host.sh(`${values}\n${minifyShell(coldCopy)}`, {
-      label: "copy-etcd-data",
-      timeoutMs: copyMs,
-      signal,
-    });
+    const { dataDirectory } = source;
+    const temporary = toTemporaryPath(place);
+    const values = assign({ ...toVariables(source), state: stateDirectory, folder: place, new: temporary });
+    const measureTotal = async (): Promise<number> => (await remoteSize(host)(source)).all;
+    const { stdout } = await withPendingBackup({ host, temporary, measureTotal }, () =>
+      host.sh(`${values}\n${minifyShell(etcdBackup, coldCopy)}`, {
+        label: "copy-etcd-data",
+        timeoutMs: copyMs,
+        signal,
+      }),
+    );
     const lines = Buffer.from(stdout).toString("utf8").trim().split("\n");
     const last = lines.at(-1) ?? "";
     const refuse = (reason: Reason): AppError => new AppError("snapshot-failed", { step: directory, reason });
@@ -49,7 +54,10 @@ export function remoteColdCopy({ host, stateDirectory }: RemoteColdCopyOptions):
       if (message === String(stillWriting)) throw refuse(stillWriting);
       throw refuse(message === "" ? makeReason("cold-copy-interrupted") : foreignText(message));
     }
-    const files = lines.slice(0, -1).map(fileIn);
+    const files = lines
+      .slice(0, -1)
+      .map(fileIn)
+      .toSorted((a, b) => (a.name < b.name ? -1 : 1));
     const newest = files.findLast(({ name }) => name.endsWith(".snap"));
     const hasV2Data =
       newest !== undefined && (await hasV2Keys(host, `${place}/${newest.name}`, newest.bytes));
@@ -57,11 +65,16 @@ export function remoteColdCopy({ host, stateDirectory }: RemoteColdCopyOptions):
   };
 }
 
+function toVariables({ dataDirectory, walDirectory }: EtcdDirectories): Readonly<Record<string, string>> {
+  return { data: dataDirectory, wal: walDirectory ?? `${dataDirectory}/member/wal` };
+}
+
 /** Returns a function that measures the size of etcd's data files on a remote host. Missing files count as zero bytes. */
 export function remoteSize(host: Host): NonNullable<EtcdMember["size"]> {
-  return async (dataDirectory, signal) => {
-    const sizeScript = `cd ${quote(dataDirectory)}/member 2>/dev/null || exit 0
-for file in snap/db snap/*.snap wal/*.wal; do [ ! -f "$file" ] || stat -L -c '%s %n' "$file"; done`;
+  return async (source, signal) => {
+    const sizeScript = `${assign(toVariables(source))}
+cd "$data/member" 2>/dev/null || exit 0
+for file in snap/db snap/*.snap "$wal"/*.wal; do [ ! -f "$file" ] || stat -L -c '%s %n' "$file"; done`;
     const { stdout } = await host.sh(sizeScript, {
       label: "measure-etcd-data",
       timeoutMs: listTimeoutMs,
@@ -90,7 +103,7 @@ const pieceMs = 120_000;
 export function remoteCopyReader({
   host,
   stateDirectory,
-}: RemoteColdCopyOptions): NonNullable<EtcdMember["copied"]> {
+}: NodeBackupOptions): NonNullable<EtcdMember["copied"]> {
   return async (directory, sha256, signal) => {
     const place = toRemoteRunDirectory(stateDirectory, directory);
     const list = `${assign({ folder: place })}\n${minifyShell(coldList)}`;
@@ -100,9 +113,23 @@ export function remoteCopyReader({
     const found = savedOf(files).sha256;
     if (found !== sha256)
       throw new AppError("store-mismatch", { address: place, expected: foreignText(sha256), found });
+    const progress = { done: 0, total: savedOf(files).bytes };
     return files.map((file) => ({
       ...file,
-      read: (stop?: AbortSignal) => pieces({ host, path: `${place}/${file.name}`, bytes: file.bytes }, stop),
+      async *read(stop?: AbortSignal) {
+        const end = startActivity({ kind: "etcd-data", node: host.name, getProgress: () => progress });
+        try {
+          for await (const piece of pieces(
+            { host, path: `${place}/${file.name}`, bytes: file.bytes },
+            stop,
+          )) {
+            progress.done += piece.length;
+            yield piece;
+          }
+        } finally {
+          end("ended");
+        }
+      },
     }));
   };
 }
@@ -126,13 +153,6 @@ async function* pieces(
       throw new AppError("command-failed", { command: "dd", reason: makeReason("output-truncated") });
     yield piece;
   }
-}
-
-/** Maps a run's directory, such as `.../runs/RUN/etcd-data`, to the same path under the host's state directory. */
-function toRemoteRunDirectory(stateDirectory: string, directory: string): string {
-  const [, inner] = /^.*\/(runs\/.+)$/.exec(posix.normalize(directory)) ?? [];
-  if (inner === undefined) throw new TypeError(`not a folder of a run: ${directory}`);
-  return posix.join(stateDirectory, inner);
 }
 
 interface CopiedFile {

@@ -1,11 +1,12 @@
 // Writes a snapshot to a new file that has mode 0600 from the start, and syncs the file and its directory.
 import { constants } from "node:fs";
-import { open, type FileHandle } from "node:fs/promises";
+import { open, rename, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
+import { writeFailed } from "../files/directory-handles.ts";
 import { errnoOf } from "../system/errno.ts";
-import type { SnapshotSink } from "./etcd.ts";
+import type { SnapshotSink } from "./verified-snapshot.ts";
 
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_RDWR } = constants;
 
@@ -39,14 +40,24 @@ export async function syncDirectoryAt(path: string): Promise<void> {
   }
 }
 
+/** Renames a file or directory and syncs its parent, so that the change survives a power loss. */
+export async function moveIntoPlace(from: string, to: string): Promise<void> {
+  try {
+    await rename(from, to);
+    await syncDirectoryAt(dirname(to));
+  } catch (error) {
+    throw writeFailed(to, "rename", error);
+  }
+}
+
 async function* readFrom(path: string, file: FileHandle): AsyncGenerator<Uint8Array> {
-  const buffer = Buffer.alloc(2 ** 18);
   for (let position = 0; ;) {
+    const buffer = Buffer.allocUnsafe(2 ** 20);
     const at = position;
     const { bytesRead } = await attempt(path, "read-back", () => file.read(buffer, 0, buffer.length, at));
     if (bytesRead === 0) return;
     position += bytesRead;
-    yield Buffer.from(buffer.subarray(0, bytesRead));
+    yield buffer.subarray(0, bytesRead);
   }
 }
 

@@ -19,14 +19,22 @@ export interface Call {
   readonly signal: AbortSignal;
   /** The timeout, sent as grpc-timeout; null for a stream without an overall limit. */
   readonly deadlineMs: number | null;
+  /** Receives a function that checks whether the server is still working on the call, without reading from it. */
+  readonly onStart?: ((isOpen: () => Promise<boolean>) => void) | undefined;
 }
 
-export function startSession(socket: Duplex, target: GrpcTarget, forget: () => void): Session {
+export function startSession(
+  socket: Duplex,
+  target: GrpcTarget,
+  { forget, windowBytes }: { readonly forget: () => void; readonly windowBytes: number | undefined },
+): Session {
   const scheme = target.kind === "tls" ? "https" : "http";
   const http2 = connect(`${scheme}://${formatAuthorityHeader(target)}`, {
     createConnection: () => socket,
-    settings: { enablePush: false },
+    settings: { enablePush: false, ...(windowBytes && { initialWindowSize: windowBytes }) },
   });
+  // The setting applies only to streams. The connection has a separate window (RFC 9113, section 6.9.2).
+  if (windowBytes) http2.once("connect", () => http2.destroyed || http2.setLocalWindowSize(windowBytes));
   // An idle connection must not delay the exit. During a call, its timer keeps the process running.
   http2.unref();
   let broken: Error | null = null;
@@ -77,6 +85,19 @@ export function startCall(session: ClientHttp2Session, call: Call, authority: st
 function timeoutText(deadlineMs: number): string {
   const ms = Math.max(1, Math.ceil(deadlineMs));
   return ms < 1e8 ? `${ms}m` : `${Math.min(Math.ceil(ms / 1000), 99_999_999)}S`;
+}
+
+/** Checks with a PING, which follows any earlier reset, that the server has not ended a stream. False without a response. */
+export function isStreamOpen(stream: ClientHttp2Stream, deadlineMs: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const { session } = stream;
+    if (session === undefined || session.destroyed) return resolve(false);
+    const timer = setTimeout(resolve, deadlineMs, false);
+    session.ping((error) => {
+      clearTimeout(timer);
+      resolve(error === null && !stream.closed && !stream.destroyed && stream.state.remoteClose === 0);
+    });
+  });
 }
 
 export function cancel(stream: ClientHttp2Stream, reason?: unknown): void {

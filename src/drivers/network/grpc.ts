@@ -9,6 +9,7 @@ import {
   type GrpcResponse,
   type Call,
   cancel,
+  isStreamOpen,
   unwrapCause,
   type GrpcMethod,
   streamResetCode,
@@ -34,11 +35,13 @@ export interface GrpcOptions {
   readonly deadlineMs: number;
   /** Largest single message that is accepted, default 16 MiB. */
   readonly maxMessageBytes?: number;
+  /** How much the server may send ahead of the reader, and thus per round trip. Default: 64 KiB, as in HTTP/2. */
+  readonly windowBytes?: number | undefined;
   /** How to connect. Default: from this machine. */
   readonly dial?: Dial | undefined;
 }
 
-export interface CallOptions {
+export interface CallOptions extends Pick<Call, "onStart"> {
   readonly signal?: AbortSignal;
   /** Overrides the connection's timeout. For a stream, it limits the whole call. */
   readonly deadlineMs?: number;
@@ -95,7 +98,7 @@ class Connection implements GrpcConnection {
     options: CallOptions = {},
   ): AsyncGenerator<Uint8Array> {
     if (this.#closing.signal.aborted) throw new TypeError("the connection was closed");
-    const { deadlineMs = null, signal } = options;
+    const { deadlineMs = null, signal, onStart } = options;
     const { deadlineMs: idleMs, dial } = this.#options;
     const timer = startCallTimer({ deadlineMs, idleMs, getSetupMs: dial?.getSetupMs }, () =>
       this.#failed(method, grpcStatus.deadlineExceeded, makeReason("timed-out")),
@@ -110,7 +113,7 @@ class Connection implements GrpcConnection {
     try {
       either.throwIfAborted();
       const session = await this.#connected(either, timer);
-      yield* this.#answers(session, { method, request, signal: either, deadlineMs }, timer);
+      yield* this.#answers(session, { method, request, signal: either, deadlineMs, onStart }, timer);
     } catch (error) {
       outcome = toFailureOutcome(error);
       throw error;
@@ -160,7 +163,7 @@ class Connection implements GrpcConnection {
     try {
       const signal = AbortSignal.any([timer.signal, this.#closing.signal]);
       const socket = await connectSocket(this.#target, signal, { dial: this.#options.dial });
-      return startSession(socket, this.#target, forget);
+      return startSession(socket, this.#target, { forget, windowBytes: this.#options.windowBytes });
     } catch (error) {
       forget();
       throw error === timer.signal.reason ? timedOut(this.#target, error) : error;
@@ -175,6 +178,7 @@ class Connection implements GrpcConnection {
     const stop = () => cancel(stream, call.signal.reason);
     call.signal.addEventListener("abort", stop, { once: true });
     try {
+      call.onStart?.(() => isStreamOpen(stream, this.#options.deadlineMs));
       const limit = this.#options.maxMessageBytes ?? 2 ** 24;
       for await (const read of readFrames(timer.watch(response.chunks()), limit)) {
         // Do not parse a proxy's error page as messages.

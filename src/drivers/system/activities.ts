@@ -1,6 +1,6 @@
 // Publishes the start and the end of everything that this process waits for.
 import { channel } from "node:diagnostics_channel";
-import type { Activity, ActivityEvent } from "../../core/model/activity.ts";
+import type { Activity, ActivityEvent, Progress } from "../../core/model/activity.ts";
 import { isAppError } from "../../core/model/errors.ts";
 
 const events = channel("perennial:activity");
@@ -35,6 +35,34 @@ export async function track<T>(
     end(toFailureOutcome(error));
     throw error;
   }
+}
+
+/** Runs `work` as an activity whose progress it reports. */
+export function trackProgress<T>(
+  activity: Activity,
+  work: (report: (progress: Progress) => void) => Promise<T>,
+): Promise<T> {
+  let latest: Progress = { done: 0, total: 0 };
+  return track({ ...activity, getProgress: () => latest }, () =>
+    work((progress) => void (latest = progress)),
+  );
+}
+
+/** Returns a function that runs tasks. Tasks that overlap are one activity, whose progress counts them. */
+export function createTaskCounter(activity: Activity): <T>(task: () => Promise<T>) => Promise<T> {
+  let [done, total] = [0, 0];
+  let end: ((outcome: string) => void) | undefined;
+  return async (task) => {
+    if (total++ === 0) end = startActivity({ ...activity, getProgress: () => ({ done, total }) });
+    try {
+      return await task();
+    } finally {
+      if (++done === total) {
+        end?.("ended");
+        [done, total] = [0, 0];
+      }
+    }
+  };
 }
 
 /** Returns only the error's code, because a message may quote a secret. */

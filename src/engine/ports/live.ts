@@ -3,7 +3,7 @@
 import type { Activity } from "../../core/model/activity.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import type { Availability } from "../../core/model/cluster/availability.ts";
-import type { Endpoint, ServedFacts } from "../../core/model/cluster/live.ts";
+import type { EtcdDirectories, Endpoint, ServedFacts } from "../../core/model/cluster/live.ts";
 import type { AddressProbe } from "../../core/model/cluster/moved-node.ts";
 import type { MemberReading } from "../../core/model/cluster/quorum.ts";
 import type { NodeReport } from "../../core/model/cluster/readiness.ts";
@@ -11,6 +11,7 @@ import type { Failure } from "../../core/model/observation.ts";
 import type { Redirect } from "../../core/model/plan/reconfiguration.ts";
 import type { Reason } from "../../core/model/reason.ts";
 import type { Snapshot } from "../../core/model/run/run.ts";
+import type { NodeDisk } from "../../core/plan/common/disk-reserve.ts";
 import type { RequiredAccess } from "../../core/plan/repair/required-access.ts";
 import type { NodeProcesses } from "./node-processes.ts";
 
@@ -29,6 +30,8 @@ export interface LiveNodePorts {
    */
   readonly shortTimeoutProbes?: Probes;
   readonly etcd: EtcdMember;
+  /** Measures the file system of a directory, which need not exist. Returns null if that fails. */
+  readonly readDisk?: (directory: string) => Promise<NodeDisk | null>;
   readonly api: ApiServer;
   /** Absent for a hosted control plane. */
   readonly network?: NodeNetwork;
@@ -105,6 +108,16 @@ export interface EtcdMember {
    * @throws AppError `snapshot-failed`, `endpoint-unreachable`, `rpc-failed`
    */
   snapshot(target: EtcdTarget, file: string, signal?: AbortSignal): Promise<SavedEtcdData>;
+  /**
+   * Saves a snapshot on the member's own node. Absent unless that node is remote. Returns null if the snapshot should be streamed
+   * instead, for example because it is small.
+   * @throws AppError as `snapshot` does, and the node's errors
+   */
+  snapshotOnNode?(
+    target: EtcdTarget,
+    request: NodeSnapshotRequest,
+    signal?: AbortSignal,
+  ): Promise<SavedEtcdData | null>;
   /** Returns the member's status and its view of the cluster. An unreachable member is a result, not an error. */
   readStatus(target: EtcdTarget, signal?: AbortSignal): Promise<MemberReading["answer"]>;
   /**
@@ -113,17 +126,25 @@ export interface EtcdMember {
    */
   moveLeader(target: EtcdTarget, memberId: string, signal?: AbortSignal): Promise<void>;
   /** Returns the size in bytes of the database (as in a snapshot) and of all data files. Absent if it cannot be measured. */
-  size?(dataDirectory: string, signal?: AbortSignal): Promise<DataSize>;
+  size?(source: EtcdDirectories, signal?: AbortSignal): Promise<DataSize>;
   /**
    * Copies the data files of a stopped member into `directory` (absolute path), then syncs and verifies them.
    * @throws AppError `snapshot-failed`
    */
-  coldCopy(dataDirectory: string, directory: string, signal?: AbortSignal): Promise<SavedEtcdData>;
+  coldCopy(source: EtcdDirectories, directory: string, signal?: AbortSignal): Promise<SavedEtcdData>;
   /**
    * Lists the files of a cold copy that is stored on a remote node. Absent if copies are local. `sha256` is the copy's hash.
    * @throws AppError `store-mismatch` if the copy has changed; the node's errors
    */
   copied?(directory: string, sha256: string, signal?: AbortSignal): Promise<readonly CopiedFile[]>;
+}
+
+export interface NodeSnapshotRequest {
+  readonly dataDirectory: string;
+  /** An absolute path in the run's directory on this machine. The node uses the corresponding path. */
+  readonly file: string;
+  /** Checks whether that many bytes may be written to a directory of the node. */
+  readonly hasRoom: (directory: string, bytes: number) => Promise<boolean>;
 }
 
 export interface DataSize {

@@ -6,6 +6,7 @@ import { loadStepHandler } from "../steps/handlers.ts";
 import { noteHeartbeats } from "../steps/processes/ready.ts";
 import type { DriveMode, StepHandler } from "../steps/step-handler.ts";
 import { prepareDeferred, verifyStaged } from "./deferred.ts";
+import { runOverlapped } from "./overlap.ts";
 import { groupSteps, isByNode, type StepGroup, isSequence, runsOfKind, stepsOf } from "./phases.ts";
 import { checkWorkers, roll, runWorkerBatch } from "./roll.ts";
 import { checkSignal, checkWindow, zeroSecrets, currentRunView, type RunContext } from "./run-context.ts";
@@ -19,10 +20,28 @@ export async function runPhases(context: RunContext, mode: DriveMode): Promise<v
   const prepare = async (own: RunContext): Promise<void> => {
     for (const phase of deferred) await runGroups(own, phase, "apply");
   };
-  for (const phase of context.plan.phases) {
+  const done = mode === "apply" ? await prepareDuringSnapshot(context) : 0;
+  for (const phase of context.plan.phases.slice(done)) {
     if (phase === deferred[0]) await prepareDeferred(context, prepare);
     else if (!deferred.includes(phase)) await doPhase(context, phase, mode);
   }
+}
+
+/** In an outage, backs up, issues and stages files while etcd's data is saved. Returns the number of phases that it has run. */
+async function prepareDuringSnapshot(context: RunContext): Promise<number> {
+  const [snapshot, ...rest] = context.plan.phases;
+  const count = rest.findIndex(({ id }) => id !== "back-up" && id !== "issue" && id !== "stage");
+  if (context.plan.nodes?.order !== "outage" || snapshot?.id !== "snapshot" || count < 1) return 0;
+  await runOverlapped(
+    context,
+    async (own) => {
+      for (const group of groupSteps(snapshot)) await doGroup(own, group, "apply");
+    },
+    async (own) => {
+      for (const phase of rest.slice(0, count)) await runGroups(own, phase, "apply");
+    },
+  );
+  return 1 + count;
 }
 
 async function doPhase(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {

@@ -12,15 +12,17 @@ import type { Plan } from "../../core/model/plan/plan.ts";
 import { shellQuote } from "../shell.ts";
 import type { StepCommands } from "./runbook-paths.ts";
 
-export function snapshotCommands({ access, dataDirectory }: SnapshotStep): StepCommands {
+export function snapshotCommands({ access, dataDirectory, walDirectory }: SnapshotStep): StepCommands {
   const [first] = access.endpoints;
   const path = (address: string): string => shellQuote(parseAddress(address).path);
   const client = access.client;
   const identity = client === null ? "" : ` --cert ${path(client.certificate)} --key ${path(client.key)}`;
+  const wal = walDirectory ? ` && cp -a ${shellQuote(`${walDirectory}/.`)} etcd-data/member/wal` : "";
+  const files = `cp -a ${shellQuote(dataDirectory ?? "")} etcd-data${wal}`;
   const copy =
     dataDirectory === null
       ? "stop 'no snapshot'"
-      : `cp -a ${shellQuote(dataDirectory)} etcd-data # only when etcd is stopped`;
+      : `${wal === "" ? files : `{ ${files}; }`} # only when etcd is stopped`;
   return {
     run: [
       "# this fails if the client certificate has expired: first issue a new one from etcd's CA, or copy the files of the stopped member",

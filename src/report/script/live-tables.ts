@@ -31,7 +31,10 @@ export function liveTables(plan: Plan, numbers: ScriptNumbering): readonly strin
     ),
     ...caseFunction(
       "etcd_of",
-      snapshots.map(({ access, dataDirectory }) => etcdWords(access, dataDirectory, plan)),
+      snapshots.map(({ access, dataDirectory, walDirectory = "" }) => [
+        ...etcdWords(access, dataDirectory, plan),
+        `etcd_wal=${shellQuoteOrEmpty(walDirectory)}`,
+      ]),
     ),
   ];
 }

@@ -74,6 +74,28 @@ describe("the plan of an address change", () => {
     expect(rolls.map(({ nodes }) => nodes.map(({ node }) => node))).toEqual([["m3"], ["m1", "m2"]]);
   });
 
+  it("copies no data with --no-snapshot", async () => {
+    const { frame, request, ...input } = await readCluster({ left: all });
+    const clusterInput = { ...frame.clusterInput!, takesSnapshot: false };
+    const plan = planChange(
+      { ...input, frame: { ...frame, clusterInput }, request: { ...request, noSnapshot: true } },
+      all.map(move),
+    );
+    expect(allSteps(plan).filter(({ kind }) => kind === "snapshot")).toEqual([]);
+  });
+
+  it.each([{ left: all }, { both: all }])("backs up the directory of --wal-dir: %o", async (situation) => {
+    const prepare = (root: string): void => {
+      const path = join(root, "etc/kubernetes/manifests/etcd.yaml");
+      writeFileSync(
+        path,
+        readFileSync(path, "utf8").replace(/^(.*)--data-dir=.*$/m, "$&\n$1--wal-dir=/var/lib/wal"),
+      );
+    };
+    const plan = planChange(await readCluster({ ...situation, prepare }), all.map(move));
+    expect(allSteps(plan)[0]).toMatchObject({ kind: "snapshot", walDirectory: "/var/lib/wal" });
+  });
+
   it("copies all data without a quorum, and holds the controller-managers back until the nodes are Ready", async () => {
     const plan = planChange(await readCluster({ left: all }), all.map(move));
     expectOrder(plan, [

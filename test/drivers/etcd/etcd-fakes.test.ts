@@ -9,14 +9,9 @@ import { afterEach, describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
 import { listColdCopyFiles } from "../../../src/drivers/etcd/etcd-cold-copy.ts";
 import { jsonReader, readAlarms, readMembers, readStatus } from "../../../src/drivers/etcd/etcd-responses.ts";
-import {
-  type SnapshotSink,
-  writeVerifiedSnapshot,
-  verifiedSnapshot,
-  type Etcd,
-  openEtcd,
-} from "../../../src/drivers/etcd/etcd.ts";
+import { type Etcd, openEtcd } from "../../../src/drivers/etcd/etcd.ts";
 import { createSnapshotFile } from "../../../src/drivers/etcd/snapshot-file.ts";
+import { type SnapshotSink, writeVerifiedSnapshot } from "../../../src/drivers/etcd/verified-snapshot.ts";
 import { encodeMessage, type ProtoField } from "../../../src/drivers/network/protobuf.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { framed, reply, replyHeadersOnly, startFakeServer } from "../../support/h2-server.ts";
@@ -420,13 +415,14 @@ describe("a snapshot", () => {
   });
 
   it("is verified regardless of chunk boundaries", async () => {
+    const { etcd } = await fakeEtcd({});
     async function* cut(size: number) {
       for (let at = 0; at < good.length; at += size) yield good.subarray(at, at + size);
     }
     for (const size of [31, 32, 33, 4096, good.length - 1, good.length]) {
-      const pieces: Uint8Array[] = [];
-      for await (const piece of verifiedSnapshot(cut(size), "here")) pieces.push(piece);
-      expect(Buffer.concat(pieces).equals(good)).toBe(true);
+      const sink = memorySink();
+      await writeVerifiedSnapshot({ ...etcd, snapshot: () => cut(size) }, sink);
+      expect(Buffer.concat(sink.written).equals(good)).toBe(true);
     }
   });
 

@@ -193,7 +193,7 @@ describe("the data of a stopped member", needs("etcd", "etcdctl"), () => {
 
   it("is copied with file mode 0600 and directory mode 0700, and etcd starts from the copy", async () => {
     const directory = join(freshFolder(), "etcd-data");
-    const saved = await member.coldCopy(made.etcd.dataDir, directory);
+    const saved = await member.coldCopy({ dataDirectory: made.etcd.dataDir }, directory);
     const db = join(directory, "member/snap/db");
     expect(hashOf(db)).toBe(hashOf(join(made.etcd.dataDir, "member/snap/db")));
     expect([modeOf(db), modeOf(join(directory, "member")), modeOf(directory)]).toEqual(["600", "700", "700"]);
@@ -214,8 +214,8 @@ describe("the data of a stopped member", needs("etcd", "etcdctl"), () => {
     mkdirSync(join(root, "var/lib"), { recursive: true });
     renameSync(made.etcd.dataDir, join(root, "var/lib/etcd"));
     try {
-      const first = await openEtcdMember(root).coldCopy("/var/lib/etcd", directory);
-      const second = await openEtcdMember(root).coldCopy("/var/lib/etcd", directory);
+      const first = await openEtcdMember(root).coldCopy({ dataDirectory: "/var/lib/etcd" }, directory);
+      const second = await openEtcdMember(root).coldCopy({ dataDirectory: "/var/lib/etcd" }, directory);
       expect(second).toEqual(first);
       expect(readdirSync(directory)).toEqual(["member"]);
       expect(existsSync(`${directory}.new`)).toBe(false);
@@ -227,11 +227,11 @@ describe("the data of a stopped member", needs("etcd", "etcdctl"), () => {
   it("is rejected if incomplete, and an older copy is kept", async () => {
     const data = freshFolder();
     const directory = join(freshFolder(), "etcd-data");
-    await member.coldCopy(made.etcd.dataDir, directory);
+    await member.coldCopy({ dataDirectory: made.etcd.dataDir }, directory);
     mkdirSync(join(data, "member/snap"), { recursive: true });
-    expect(await codeOf(member.coldCopy(data, directory))).toBe("snapshot-failed");
+    expect(await codeOf(member.coldCopy({ dataDirectory: data }, directory))).toBe("snapshot-failed");
     expect(existsSync(join(directory, "member/snap/db"))).toBe(true);
     rmSync(data, { recursive: true });
-    expect(await codeOf(member.coldCopy(data, directory))).not.toHaveProperty("resolved");
+    expect(await codeOf(member.coldCopy({ dataDirectory: data }, directory))).not.toHaveProperty("resolved");
   });
 });

@@ -1,13 +1,13 @@
 // Reading the copy of a stopped etcd member's data from a remote host: in chunks, and completely or not at all.
 import { createHash } from "node:crypto";
-import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
+import { closeSync, mkdirSync, openSync, readdirSync, readFileSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { openEtcdMember } from "../../../src/drivers/etcd/etcd-member.ts";
-import { remoteColdCopy, remoteCopyReader } from "../../../src/drivers/etcd/remote-cold-copy.ts";
+import { remoteColdCopy, remoteCopyReader, remoteSize } from "../../../src/drivers/etcd/remote-cold-copy.ts";
 import type { EtcdMember } from "../../../src/engine/ports/live.ts";
 import { freshFolder } from "../../support/fixtures.ts";
-import { openLocalShell } from "../../support/local-shell.ts";
+import { describeShells, openLocalShell } from "../../support/local-shell.ts";
 
 const host = openLocalShell();
 afterAll(() => host.close());
@@ -72,7 +72,10 @@ describe("a cold copy of a member that writes only election entries", () => {
       const stop = writingLog(join(data, "wal/0-0.wal"));
       const there = join(root, "state/runs/r1/etcd-data");
       try {
-        const saved = await open(root)(way === "on a host" ? join(root, "data") : "/data", there);
+        const saved = await open(root)(
+          { dataDirectory: way === "on a host" ? join(root, "data") : "/data" },
+          there,
+        );
         const copy = readFileSync(join(there, "member/wal/0-0.wal"));
         const list = `${hex(Buffer.from("database"))}  member/snap/db\n${hex(copy)}  member/wal/0-0.wal\n`;
         expect(saved.sha256).toBe(hex(Buffer.from(list)));
@@ -104,5 +107,41 @@ describe("a cold copy on a host", () => {
     await expect(read("/operator/runs/r2/etcd-data", sum)).rejects.toMatchObject({
       code: "store-mismatch",
     });
+  });
+});
+
+describeShells(["dash", "bash", "busybox", "uutils"], "a member with --wal-dir, with %s", (shell) => {
+  const own = openLocalShell({ shell });
+  afterAll(() => own.close());
+
+  function prepare() {
+    const root = freshFolder();
+    for (const each of ["data/member/snap", "the log"]) mkdirSync(join(root, each), { recursive: true });
+    writeFileSync(join(root, "data/member/snap/db"), db);
+    writeFileSync(join(root, "the log/0-0.wal"), wal);
+    return { root, source: { dataDirectory: join(root, "data"), walDirectory: join(root, "the log") } };
+  }
+
+  it("is measured and copied into the default layout, as on this machine", async () => {
+    const { root, source } = prepare();
+    mkdirSync(join(root, "runs/r1/etcd-data.0123.new"), { recursive: true });
+    const saved = await remoteColdCopy({ host: own, stateDirectory: root })(source, directory);
+    expect(saved.sha256).toBe(copied().sum);
+    expect(readdirSync(join(root, "runs/r1"))).toEqual(["etcd-data"]);
+    expect(await remoteSize(own)(source)).toEqual({ database: db.length, all: saved.bytes });
+    const inRoot = { dataDirectory: "/data", walDirectory: "/the log" };
+    expect(await openEtcdMember(root).coldCopy(inRoot, join(root, "local"))).toEqual(saved);
+    expect(await openEtcdMember(root).size?.(inRoot)).toEqual({ database: db.length, all: saved.bytes });
+  });
+
+  it("leaves no copy of a database that changes meanwhile", async () => {
+    const { root, source } = prepare();
+    const sh = (script: string) => own.sh(`cp() { command cp "$@"; echo written 1<>"$1"; }\n${script}`);
+    await expect(
+      remoteColdCopy({ host: { ...own, sh }, stateDirectory: root })(source, directory),
+    ).rejects.toMatchObject({
+      params: { reason: { code: "etcd-still-writing" } },
+    });
+    expect(readdirSync(join(root, "runs/r1"))).toEqual([]);
   });
 });

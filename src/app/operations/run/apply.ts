@@ -108,11 +108,16 @@ export async function dryRunPlan(target: Target, plan: Plan, options: RunOptions
     });
   }
   if (hasLiveSteps(plan))
-    await withPlan(target, plan, (ports) => preflightRun({ ports, plan, signal: options.signal }));
+    await withPlan(target, plan, (ports) =>
+      allInOrder([
+        preflightRun({ ports, plan, signal: options.signal }),
+        preflightState(target, plan, ports),
+      ]),
+    );
   const nodes = resolvePlaces(target, listAffectedNodes(plan));
   await withStores(nodes, async (stores) => {
     const ports = buildEnginePorts(target, { nodes, stores, live: null });
-    await preflightState(target, plan, ports);
+    if (!hasLiveSteps(plan)) await preflightState(target, plan, ports);
     await preflightFiles(plan, stores);
     await preflightArchives(plan, ports.store);
     const { differences } = await readGuards(ports.store, plan.guards, options.signal);

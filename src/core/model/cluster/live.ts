@@ -103,8 +103,23 @@ export interface DeclaredRules {
   readonly commands?: ProcessCommands;
 }
 
+/** The directories of an etcd member, as paths on its node. */
+export interface EtcdDirectories {
+  readonly dataDirectory: string;
+  /** Set if `--wal-dir` moves the write-ahead log out of `member/wal`. */
+  readonly walDirectory?: string;
+}
+
+/** The free disk space below which a kubelet evicts pods. */
+export interface EvictionThreshold {
+  /** The threshold applies to the file systems of these directories, where they exist. */
+  readonly directories: readonly string[];
+  /** A percentage or a Kubernetes quantity. */
+  readonly value: string;
+}
+
 /** The etcd member of the node. */
-export interface EtcdSlot {
+export interface EtcdSlot extends Pick<EtcdDirectories, "walDirectory"> {
   readonly clients: readonly Endpoint[];
   /** The TLS listeners of `--listen-client-http-urls`. If this is set, `clients` serve only gRPC. */
   readonly httpClients?: readonly Endpoint[];
@@ -125,6 +140,8 @@ export interface LiveInventory {
   readonly apiClients?: readonly Holder[];
   /** The container runtime endpoint from the kubelet's flags or configuration; null if it is not set. */
   readonly runtimeEndpoint: string | null;
+  /** Absent on a node without a kubelet. */
+  readonly evictionThresholds?: readonly EvictionThreshold[];
 }
 
 /** The operator's `sh -c` commands for one process. An omitted command uses the default method. */

@@ -1,6 +1,6 @@
 // The plan steps that act on a running node: etcd snapshots, restarts, health gates and live verification.
 import type { NodeName } from "../address.ts";
-import type { Endpoint, HealthCheck, ProcessCommands } from "../cluster/live.ts";
+import type { Endpoint, EtcdDirectories, HealthCheck, ProcessCommands } from "../cluster/live.ts";
 import type { MinReady } from "../cluster/readiness.ts";
 import type { SlotId } from "../pki/inventory.ts";
 
@@ -23,7 +23,7 @@ export interface EtcdAccess {
 }
 
 /** Saves etcd's data before the first write: a snapshot of the running member, or a copy of the files of a stopped one. */
-export interface SnapshotStep {
+export interface SnapshotStep extends Pick<EtcdDirectories, "walDirectory"> {
   readonly kind: "snapshot";
   readonly id: string;
   readonly access: EtcdAccess;

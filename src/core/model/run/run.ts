@@ -57,7 +57,9 @@ export interface Snapshot {
   readonly sha256: string;
   /** True if etcd has v2 API keys that were not backed up. A v3 snapshot does not contain them. */
   readonly hasV2Data: boolean;
-  /** A file next to `file` with the v2 API keys, as etcd's JSON response. */
+  /** Set if a snapshot is stored on this node instead of the machine that ran Perennial. */
+  readonly node?: string;
+  /** A file with the v2 API keys, as etcd's JSON response, in the run's directory on the machine that ran Perennial. */
   readonly v2File?: string;
 }
 

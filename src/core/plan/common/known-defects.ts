@@ -4,7 +4,7 @@ import type { SlotId } from "../../model/pki/inventory.ts";
 import { isExpired, isNotYetValid } from "../../model/pki/validity.ts";
 import type { RenewReason } from "../../model/plan/decision.ts";
 import type { Plan } from "../../model/plan/plan.ts";
-import { installSteps, issueSteps } from "./steps.ts";
+import { installSteps, issueSteps, listRestartSteps } from "./steps.ts";
 
 const routineReasons: ReadonlySet<string> = new Set<RenewReason["code"]>([
   "expiring",
@@ -41,4 +41,19 @@ export function findImpairedNodes(plan: Plan, now: number): (node: NodeName) => 
   return (node) =>
     slots.some((slot) => slot.startsWith(`${node}/`)) ||
     [...failing, ...moves].some((one) => (one.node ?? node) === node);
+}
+
+/** Checks whether a plan recovers etcd, or restarts API servers of which none was in service. */
+export function isPlannedForOutage(plan: Plan): boolean {
+  if (plan.nodes?.order === "outage") return true;
+  const rejected = listRestartSteps(plan).filter(({ isOutOfService }) => isOutOfService);
+  const servers = plan.restarts?.filter(({ consumer }) => consumer === "kube-apiserver") ?? [];
+  return (
+    servers.length > 0 &&
+    servers.every(
+      ({ node, reasons }) =>
+        rejected.some(({ id }) => id.startsWith(`${node}/`)) ||
+        reasons.some(({ code }) => code === "dead" || code === "unwell"),
+    )
+  );
 }

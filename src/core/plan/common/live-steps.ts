@@ -124,6 +124,7 @@ export function liveSteps(
               id: `${node}/snapshot/etcd`,
               access,
               dataDirectory: live.inventory.etcd?.dataDirectory ?? null,
+              ...(live.inventory.etcd?.walDirectory && { walDirectory: live.inventory.etcd.walDirectory }),
             },
           ]
         : [],

@@ -1,8 +1,9 @@
 // Estimates an upper bound for the disk space that a run needs in its state directory, before anything is written.
+import type { NodeName } from "../../model/address.ts";
 import { parseAddress } from "../../model/parse-address.ts";
 import type { Plan } from "../../model/plan/plan.ts";
 import { encodePlan } from "../../model/run/encode-records.ts";
-import { allSteps, removeSteps, swapSteps } from "./steps.ts";
+import { allSteps, planOfNode, removeSteps, swapSteps } from "./steps.ts";
 
 export interface StateSpace {
   readonly bytes: number;
@@ -35,8 +36,6 @@ export function estimateStateSpace(
   plan: Plan,
   sizes: ReadonlyMap<string, number>,
   blockBytes: number,
-  /** The size of the etcd snapshot, if it is stored in the state directory. */
-  savedBytes = 0,
 ): StateSpace {
   const onDisk = (bytes: number): number => Math.ceil(bytes / blockBytes) * blockBytes;
   const objects = [...swapSteps(plan), ...removeSteps(plan)].map(({ object }) => object);
@@ -46,11 +45,19 @@ export function estimateStateSpace(
   });
   const directories = countBackupDirectories(objects);
   const records = [bytesOf(encodePlan(plan)), journalBytes(plan)];
-  const bytes = [...files, ...records, savedBytes].reduce((sum, size) => sum + onDisk(size), 0);
+  const bytes = [...files, ...records].reduce((sum, size) => sum + onDisk(size), 0);
   return {
     bytes: bytes + directories * blockBytes + marginBytes,
     files: files.length + records.length + directories + marginFiles,
   };
+}
+
+/** Estimates the space for the backups on one node of a cluster. Its copies of the plan and the journal are optional. */
+export function estimateNodeSpace(plan: Plan, node: NodeName): StateSpace {
+  const own = planOfNode(plan, node);
+  const objects = [...swapSteps(own), ...removeSteps(own)].map(({ object }) => object);
+  const files = objects.length + countBackupDirectories(objects);
+  return { bytes: files * growthBytes + marginBytes, files: files + marginFiles };
 }
 
 /** Counts the backup directories: `before`, one for each node, and those along each path. */

@@ -51,19 +51,27 @@ export function orderAddressChange(
 
 /** Without a quorum, no single member is known to have every write, so the data of all is copied. */
 function withDataCopies(
-  { nodes }: ReconfigurationInput,
+  { nodes, request }: ReconfigurationInput,
   { redirects }: ResolvedChange,
   members: readonly GateMember[],
   phases: readonly Phase[],
 ): readonly Phase[] {
-  if (redirects.length === 0) return phases;
+  if (redirects.length === 0 || request.noSnapshot === true) return phases;
   const copies = members.map(({ node, access }) => {
-    const dataDirectory = nodes.find((one) => one.node === node)?.live.inventory.etcd?.dataDirectory ?? null;
+    const { dataDirectory = null, walDirectory } =
+      nodes.find((one) => one.node === node)?.live.inventory.etcd ?? {};
     if (dataDirectory === null) throw refuseReconfiguration("not-kubeadm", node);
     return {
       node,
       steps: [
-        { kind: "snapshot", id: `${node}/snapshot/etcd`, access, dataDirectory, isCopy: true } as const,
+        {
+          kind: "snapshot",
+          id: `${node}/snapshot/etcd`,
+          access,
+          dataDirectory,
+          ...(walDirectory && { walDirectory }),
+          isCopy: true,
+        } as const,
       ],
     };
   });

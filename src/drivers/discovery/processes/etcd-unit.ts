@@ -56,7 +56,13 @@ const pairs = [
   ["peer-cert-file", "peer-key-file"],
 ] as const;
 
-const paths = new Set<string>([...pairs.flat(), "trusted-ca-file", "peer-trusted-ca-file", "data-dir"]);
+const paths = new Set<string>([
+  ...pairs.flat(),
+  "trusted-ca-file",
+  "peer-trusted-ca-file",
+  "data-dir",
+  "wal-dir",
+]);
 
 /**
  * Resolves path settings against the working directory. Throws for a certificate without a key, or a path known only at run time.

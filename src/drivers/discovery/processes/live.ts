@@ -22,6 +22,7 @@ import {
 import type { Profile } from "../../../core/profile/profile.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 import { type Discovery, type ProcessDefinition, flagValue } from "../context.ts";
+import { listEvictionThresholds } from "../files/kubelet-eviction.ts";
 import {
   type KubeletSettings,
   applyKubeletDirectories,
@@ -61,6 +62,7 @@ export async function discoverLive(
     etcd: etcdSlot(discovery, inventory),
     apiClients: listApiClients(inventory),
     runtimeEndpoint: runtimeEndpointOf(kubelet),
+    ...(hasKubelet(discovery, inventory) && { evictionThresholds: listEvictionThresholds(kubelet) }),
   };
 }
 
@@ -337,6 +339,7 @@ export function etcdSlot(
   const authority = authorities.find(({ name }) => name === server?.authority);
   if (!pod || !server || !authority) return null;
   const directory = flagValue(pod, "data-dir");
+  const wal = flagValue(pod, "wal-dir");
   const httpUrls = flagValue(pod, "listen-client-http-urls");
   const client =
     certificates.find((slot) => slot.name === "etcd-healthcheck-client") ??
@@ -347,6 +350,7 @@ export function etcdSlot(
     clients: loopbackFirst(urls(flagValue(pod, "listen-client-urls"), "https://127.0.0.1:2379")),
     ...(httpUrls ? { httpClients: loopbackFirst(urls(httpUrls, "")) } : {}),
     dataDirectory: directory === undefined ? null : resolveHostPath(pod, directory),
+    ...(wal && { walDirectory: resolveHostPath(pod, wal) }),
     members: consumers.find(({ name }) => name === "etcd")?.members ?? 1,
     authority: authority.id,
     server: server.id,

@@ -1,5 +1,7 @@
 // Step kind `snapshot`: saves and verifies etcd's data in the run's directory before anything is written.
 import { isLoopback } from "../../../core/formats/hosts.ts";
+import type { NodeName } from "../../../core/model/address.ts";
+import type { EtcdDirectories } from "../../../core/model/cluster/live.ts";
 import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
@@ -10,6 +12,8 @@ import type { RenewReason } from "../../../core/model/plan/decision.ts";
 import type { SnapshotStep } from "../../../core/model/plan/live-step.ts";
 import { makeReason } from "../../../core/model/reason.ts";
 import type { Snapshot } from "../../../core/model/run/run.ts";
+import { findUsedReserve } from "../../../core/plan/common/disk-reserve.ts";
+import { isPlannedForOutage } from "../../../core/plan/common/known-defects.ts";
 import { isAuthorityStep, issueSteps } from "../../../core/plan/common/steps.ts";
 import { runDirectory } from "../../journal/journal.ts";
 import { type LiveNodePorts, type SavedEtcdData } from "../../ports/live.ts";
@@ -23,7 +27,7 @@ import {
   nodeOf,
   type RunContext,
 } from "../../run/run-context.ts";
-import { withEtcd } from "../processes/etcd-target.ts";
+import { withEtcd, withEtcdTarget } from "../processes/etcd-target.ts";
 import { plannedEtcdMembers, readMembers } from "../processes/members.ts";
 import { isOutageOver } from "../processes/outage.ts";
 import { nothingToUndo, type StepHandler } from "../step-handler.ts";
@@ -32,6 +36,8 @@ const copyAttempts = 5;
 const copyPauseMs = 300;
 /** A member that is shutting down, for example because its manifest was just moved, fails requests before it exits. */
 const shutdownSeconds = 10;
+/** A running member may share the disk, and exits if it cannot allocate its next WAL file of 64 MB. */
+const etcdGrowthBytes = 128 * 2 ** 20;
 
 export const snapshot: StepHandler<SnapshotStep> = {
   changesLive: false,
@@ -120,7 +126,13 @@ async function save(context: RunContext, { live, step, isSilent }: Source): Prom
   // Unless something else shows that the outage lasts, the member may only have been slow, and a snapshot is tried first.
   const isIdle = mayBeIdle && (step.isCopy === true || !(await isOutageOver(context)));
   if (isIdle && step.dataDirectory !== null)
-    return described("cold-copy", "etcd-data", await copyFiles(context, live, step.dataDirectory));
+    return described(
+      "cold-copy",
+      "etcd-data",
+      await copyFiles(context, live, { ...step, dataDirectory: step.dataDirectory }),
+    );
+  const onNode = isSilent ? null : await saveOnNode(context, { live, step }, at("etcd-snapshot.db"));
+  if (onNode !== null) return described("snapshot", "etcd-snapshot.db", onNode);
   try {
     // The directory exists, because it holds plan.json.
     const saved = await withEtcd(context, step.access, (target) =>
@@ -150,7 +162,62 @@ async function save(context: RunContext, { live, step, isSilent }: Source): Prom
         { cause: error },
       );
   }
-  return described("cold-copy", "etcd-data", await copyFiles(context, live, step.dataDirectory));
+  return described(
+    "cold-copy",
+    "etcd-data",
+    await copyFiles(context, live, { ...step, dataDirectory: step.dataDirectory }),
+  );
+}
+
+/** Keeps the snapshot of an outage off the network. Returns null if it has to be streamed after all. */
+async function saveOnNode(
+  context: RunContext,
+  { live, step }: Omit<Source, "isSilent">,
+  file: string,
+): Promise<SavedEtcdData | null> {
+  const { plan, signal } = context;
+  const { dataDirectory } = step;
+  // An archive needs the data on this machine. The steps with `isCopy` share one snapshot, so it belongs to no node.
+  const isNeededHere = step.isCopy === true || plan.phases.some(({ id }) => id === "archive");
+  if (
+    live.etcd.snapshotOnNode === undefined ||
+    dataDirectory === null ||
+    isNeededHere ||
+    !isPlannedForOutage(plan)
+  )
+    return null;
+  const hasRoom = async (directory: string, bytes: number): Promise<boolean> => {
+    const disk = await live.readDisk?.(directory);
+    return (
+      disk != null && disk.availableBytes > bytes + etcdGrowthBytes && findUsedReserve(disk, bytes) === null
+    );
+  };
+  const saved = await orError(
+    withEtcd(context, step.access, async (target) =>
+      live.etcd.snapshotOnNode?.(target, { dataDirectory, file, hasRoom }, signal),
+    ),
+  );
+  return saved == null || isAppError(saved) ? null : { ...saved, node: nodeOf(context, step.id) };
+}
+
+/** Predicts whether a step will copy a member's files instead of taking a snapshot. It may wait for members that hang. */
+export async function willCopyFiles(
+  context: Pick<RunContext, "plan" | "ports">,
+  node: NodeName,
+  step: SnapshotStep,
+): Promise<boolean> {
+  const { plan, ports } = context;
+  if (step.isCopy === true || rejectsClients(context, step)) return true;
+  const { instances } = await livePortsForNode(context, node).processes.observe("etcd");
+  if (plan.nodes?.order !== "outage" && instances.some(({ state }) => state === "running")) return false;
+  const failures = await mapInParallel(plannedEtcdMembers(context), (member) =>
+    orError(
+      withEtcdTarget(ports, member.access, (target) =>
+        livePortsForNode(context, member.node).etcd.checkHealth(target),
+      ),
+    ),
+  );
+  return !failures.includes(null);
 }
 
 async function keepsRunning({ signal }: RunContext, live: LiveNodePorts, seconds: number): Promise<boolean> {
@@ -175,7 +242,10 @@ const pairDamage: ReadonlySet<string> = new Set<RenewReason["code"]>([
  * Returns true if a running member accepts no new client until the run has replaced its files, so that only its data directory can
  * be saved. That is so if its CA is not valid, or if the serving pair, which it reads for every connection, is damaged.
  */
-function rejectsClients({ plan, ports }: RunContext, { access }: SnapshotStep): boolean {
+function rejectsClients(
+  { plan, ports }: Pick<RunContext, "plan" | "ports">,
+  { access }: SnapshotStep,
+): boolean {
   const now = ports.clock.now();
   const hasInvalidCa = issueSteps(plan).some(
     (step) =>
@@ -197,11 +267,11 @@ function isAlone({ plan }: RunContext, isRunning: boolean): boolean {
 async function copyFiles(
   context: RunContext,
   live: LiveNodePorts,
-  dataDirectory: string,
+  source: EtcdDirectories,
 ): Promise<SavedEtcdData> {
   const { ports, run, signal } = context;
   const directory = `${ports.state.path}/${runDirectory(run)}/etcd-data`;
-  const { last } = await poll(() => orError(live.etcd.coldCopy(dataDirectory, directory, signal)), {
+  const { last } = await poll(() => orError(live.etcd.coldCopy(source, directory, signal)), {
     timer: live.timer,
     signal,
     timeoutMs: Infinity,

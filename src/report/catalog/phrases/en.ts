@@ -33,8 +33,8 @@ export function kib(bytes: number, round = Math.ceil): string {
   return `${round(bytes / 1024)} KiB`;
 }
 
-export function mib(bytes: number): string {
-  return `${Math.ceil(bytes / 2 ** 20)} MiB`;
+export function mib(bytes: number, round = Math.ceil): string {
+  return `${round(bytes / 2 ** 20)} MiB`;
 }
 
 export function listDistinct(values: readonly string[]): string {

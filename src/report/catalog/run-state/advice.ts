@@ -149,11 +149,15 @@ export const runStateAdvice = {
         : run("script-for-others", tool("plan --script NAME")),
     ],
     "state-unsafe": adviseStateDirectory,
-    "state-full": ({ lacks, on, keeps }, tool) => [
-      run("free-space", `${lacks === "bytes" ? "df -h" : "df -i"} ${shellQuote(on)}`),
-      run("prune-runs", tool("runs prune")),
-      ...when(keeps !== "lock", note("move-state-directory", { option: `${flags.stateDir} DIR` })),
-    ],
+    "state-full": ({ lacks, on, keeps, node, isForEtcd }, tool) => {
+      const measure = run("free-space", `${lacks === "bytes" ? "df -h" : "df -i"} ${shellQuote(on)}`);
+      return [
+        keeps === "backup" && node !== undefined ? onNode(node, measure) : measure,
+        run("prune-runs", tool("runs prune")),
+        ...when(keeps === "run", note("move-state-directory", { option: `${flags.stateDir} DIR` })),
+        ...when(isForEtcd, note("skip-snapshot", { option: flags.noSnapshot })),
+      ];
+    },
     interrupted: ({ isBefore }, tool) =>
       isBefore === true ? [note("no-node-changed")] : [listRuns(tool), ...resumeOrRollBack(tool)],
   },

@@ -5,7 +5,7 @@ import type { PlanDifference } from "../../../core/model/faults.ts";
 import type { ReissueRefusal } from "../../../core/model/plan/reissue.ts";
 import { formatDate } from "../../time.ts";
 import { staleFiles } from "../message-parts.ts";
-import { kib, lifetimes } from "../phrases/en.ts";
+import { kib, mib, lifetimes } from "../phrases/en.ts";
 import type { TopicWords } from "../topic.ts";
 import type { StateFaultWords, Texts, Worded } from "../types.ts";
 
@@ -16,7 +16,11 @@ function whose({ cluster, node, user, host, startedAt }: ErrorParams["run-unfini
   return `${of}, started by ${user}@${host} on ${formatDate(startedAt)},`;
 }
 
-const kept = { run: "the run's backup, journal and staged files", lock: "the lock" } as const;
+const kept = {
+  run: "the run's backup, journal and staged files",
+  lock: "the lock",
+  backup: "the node's backup",
+} as const;
 
 const stale = {
   change: ({ what, planned, found }: PlanDifference) =>
@@ -241,10 +245,17 @@ export const runStateWords = {
     },
     "state-full": {
       meaning: "There is not enough disk space, or there are too few inodes, to start a run.",
-      message: (p) =>
-        p.lacks === "bytes"
-          ? `not enough disk space in ${p.path}: up to ${kib(p.needed)} needed for ${kept[p.keeps]}, ${kib(p.free, Math.floor)} free; nothing was changed`
-          : `not enough inodes in ${p.path}: up to ${p.needed} needed for ${kept[p.keeps]}, ${p.free} free; nothing was changed`,
+      message: (p) => {
+        const place = p.node === undefined ? p.path : `${p.path} on ${p.node}`;
+        if (p.lacks === "inodes")
+          return `not enough inodes in ${place}: up to ${p.needed} needed for ${kept[p.keeps]}, ${p.free} free; nothing was changed`;
+        const [size, purpose] = p.isForEtcd
+          ? [mib, "the backup, including etcd's data"]
+          : [kib, kept[p.keeps]];
+        const reserve =
+          p.reserve === undefined ? "" : `, and the kubelet evicts pods below ${size(p.reserve)}`;
+        return `not enough disk space in ${place}: up to ${size(p.needed)} needed for ${purpose}, ${size(p.free, Math.floor)} free${reserve}; nothing was changed`;
+      },
       actions: {
         "prune-runs": "delete old runs and their backups",
         "move-state-directory": (p: Texts<"option">) =>

@@ -4,7 +4,7 @@ import type { ErrorParams } from "../../../core/model/errors.ts";
 import type { PlanDifference } from "../../../core/model/faults.ts";
 import { formatDateIso } from "../../time.ts";
 import { staleFiles } from "../message-parts.ts";
-import { kib } from "../phrases/en.ts";
+import { kib, mib } from "../phrases/en.ts";
 import { lifetimes } from "../phrases/zh.ts";
 import { runs } from "../runs/zh.ts";
 import type { Translation } from "../topic.ts";
@@ -45,7 +45,7 @@ const whats = {
   presence: "存在与否",
 } as const;
 
-const kept = { run: "备份、操作日志与暂存文件", lock: "锁" } as const;
+const kept = { run: "备份、操作日志与暂存文件", lock: "锁", backup: "该节点的备份" } as const;
 
 const stale = {
   change: ({ what, planned, found }: PlanDifference) =>
@@ -222,10 +222,15 @@ export const runStateWords: Translation<typeof englishWords> = {
     },
     "state-full": {
       meaning: "磁盘空间或 inode 不足，无法开始运行。",
-      message: (p) =>
-        p.lacks === "bytes"
-          ? `${p.path} 所在磁盘空间不足，未开始：${kept[p.keeps]}最多需要 ${kib(p.needed)}，可用 ${kib(p.free, Math.floor)}；未做任何改动`
-          : `${p.path} 所在文件系统 inode 不足，未开始：${kept[p.keeps]}最多需要 ${p.needed} 个，可用 ${p.free} 个；未做任何改动`,
+      message: (p) => {
+        const place = p.node === undefined ? p.path : `${p.node} 上 ${p.path}`;
+        if (p.lacks === "inodes")
+          return `${place} 所在文件系统 inode 不足，未开始：${kept[p.keeps]}最多需要 ${p.needed} 个，可用 ${p.free} 个；未做任何改动`;
+        const [size, purpose] = p.isForEtcd ? [mib, "备份（含 etcd 数据）"] : [kib, kept[p.keeps]];
+        const reserve =
+          p.reserve === undefined ? "" : `，而可用空间低于 ${size(p.reserve)} 时 kubelet 会驱逐 Pod`;
+        return `${place} 所在磁盘空间不足，未开始：${purpose}最多需要 ${size(p.needed)}，可用 ${size(p.free, Math.floor)}${reserve}；未做任何改动`;
+      },
       actions: {
         "prune-runs": "删除旧的运行记录及其备份",
         "move-state-directory": (p) =>

@@ -7,6 +7,7 @@ interface ActivityMessages {
   readonly kinds: Readonly<Record<Activity["kind"], string>>;
   readonly onNode: (text: string, node: string) => string;
   readonly withSubject: (text: string, subject: string) => string;
+  readonly progress: (done: number, total: number) => string;
   readonly more: (count: number) => string;
   readonly comma: string;
   readonly waitingForPlugin: (program: string, seconds: number) => string;
@@ -28,6 +29,8 @@ const messages: Readonly<Record<Language, ActivityMessages>> = {
       "api-object": "API objects to be updated",
       "etcd-members": "the etcd members to be healthy",
       "node-list": "the list of nodes from etcd's database",
+      "etcd-data": "etcd's data",
+      "new-keys": "key generation",
       leaders: "leader election",
       kubelets: "the kubelets to report",
       pods: "pods to be ready",
@@ -38,6 +41,7 @@ const messages: Readonly<Record<Language, ActivityMessages>> = {
     },
     onNode: (text, node) => `${text} on ${node}`,
     withSubject: (text, subject) => `${text} (${subject})`,
+    progress: (done, total) => `${done} of ${total}`,
     more: (count) => `${count} more`,
     comma: ", ",
     waitingForPlugin: (program, seconds) =>
@@ -58,6 +62,8 @@ const messages: Readonly<Record<Language, ActivityMessages>> = {
       "api-object": "API 对象更新",
       "etcd-members": "etcd 成员恢复健康",
       "node-list": "etcd 数据库中的节点列表",
+      "etcd-data": "etcd 数据复制",
+      "new-keys": "密钥生成",
       leaders: "领导者选举",
       kubelets: "kubelet 上报状态",
       pods: "Pod 就绪",
@@ -68,6 +74,7 @@ const messages: Readonly<Record<Language, ActivityMessages>> = {
     },
     onNode: (text, node) => `${node} ${text}`,
     withSubject: (text, subject) => `${text}（${subject}）`,
+    progress: (done, total) => `${done}/${total}`,
     more: (count) => `另外 ${count} 项`,
     comma: "、",
     waitingForPlugin: (program, seconds) =>
@@ -78,19 +85,32 @@ const messages: Readonly<Record<Language, ActivityMessages>> = {
 
 const maxNamed = 3;
 
-/** Names the first activities, and counts the others. Calls that are queued behind a node's login are left out. */
+/**
+ * Names the first activities, and counts the others. Calls that are queued behind a node's login, or that copy etcd's data, are
+ * left out.
+ */
 export function describeActivities(activities: readonly Activity[], lang: Language): string {
   const words = messages[lang];
   const loggingIn = new Set(activities.filter(({ kind }) => kind === "ssh-login").map(({ node }) => node));
+  const copying = new Set(activities.filter(({ kind }) => kind === "etcd-data").map(({ node }) => node));
   const texts = activities
     .filter(({ kind, node }) => kind === "ssh-login" || !loggingIn.has(node))
-    .map(({ kind, node, subject }) => {
+    .filter(({ kind, node }) => (kind !== "request" && kind !== "shell") || !copying.has(node))
+    .map((activity) => {
+      const { kind, node, subject = formatProgress(activity, words) } = activity;
       const text = node ? words.onNode(words.kinds[kind], node) : words.kinds[kind];
       return subject ? words.withSubject(text, subject) : text;
     });
   const distinct = [...new Set(texts)];
   const others = distinct.length > maxNamed ? [words.more(distinct.length - maxNamed)] : [];
   return safeText([...distinct.slice(0, maxNamed), ...others].join(words.comma));
+}
+
+function formatProgress({ kind, getProgress }: Activity, words: ActivityMessages): string {
+  const { done = 0, total = 0 } = getProgress?.() ?? {};
+  if (total === 0) return "";
+  if (kind !== "etcd-data") return words.progress(done, total);
+  return `${words.progress(Math.ceil(Math.min(done, total) / 2 ** 20), Math.ceil(total / 2 ** 20))} MiB`;
 }
 
 export function formatWaitNotice(names: string, waitedMs: number, lang: Language): string {

@@ -117,10 +117,10 @@ function linesOf(
     case "snapshot-taken": {
       const { file, bytes, form, hasV2Data, v2File } = event.snapshot;
       // The files of a stopped etcd member are copied on its own node.
-      const isOnNode = form === "cold-copy" && event.node !== undefined;
-      const place = isOnNode ? `${event.node}:${before}` : folder;
+      const holder = form === "cold-copy" ? event.node : event.snapshot.node;
+      const place = holder === undefined ? folder : `${holder}:${before}`;
       const line = live.snapshot(`${place}/runs/${state.run}/${file}`, bytes, form);
-      const v2 = v2File === undefined ? [] : [live.v2Saved(`${place}/runs/${state.run}/${v2File}`)];
+      const v2 = v2File === undefined ? [] : [live.v2Saved(`${folder}/runs/${state.run}/${v2File}`)];
       return [...finished(), ...labelled("snapshot", line, ...v2, ...(hasV2Data ? [live.v2Data] : []))];
     }
     case "archived": {

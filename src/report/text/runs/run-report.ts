@@ -149,8 +149,9 @@ function snapshotRows(context: Context): readonly (readonly string[])[] {
   const { entries, messages: words, folder } = context;
   return entries.flatMap(({ body }) => {
     if (body.type !== "snapshot") return [];
-    const { form, file, bytes, sha256 } = body.snapshot;
-    const place = (form === "cold-copy" ? folderOnNode(context, body.step) : null) ?? folder;
+    const { form, file, bytes, sha256, node } = body.snapshot;
+    const place =
+      (form === "cold-copy" || node !== undefined ? folderOnNode(context, body.step) : null) ?? folder;
     return [[words.snapshotForms[form], `${place}/${file}`, String(bytes), sha256]];
   });
 }
