@@ -64,6 +64,7 @@ export const programs = {
   helm: { conda: helm, locate: () => findProgram("helm") ?? existing(join(condaBinDirectory(helm), "helm")) },
   ip: { debian: "iproute2" },
   iptables: { debian: "iptables" },
+  keepalived: { debian: "keepalived" },
   // The system's kubectl may be a wrapper, such as the Google Cloud SDK's, that waits for the server's version before every command.
   kubectl: { conda: kubernetesClient, isPinned: true },
   kubernetes: { conda: kubernetesServer, locate: findKubernetes },
@@ -71,6 +72,10 @@ export const programs = {
   micromamba: {},
   // Debian has only MariaDB, whose package also provides a `mysqld`.
   mysqld: { conda: mysqlServer, locate: () => existing(join(condaBinDirectory(mysqlServer), "mysqld")) },
+  "nginx-stream": {
+    debian: "libnginx-mod-stream",
+    locate: () => existing("/usr/lib/nginx/modules/ngx_stream_module.so"),
+  },
   openssl: { debian: "openssl" },
   perl: { debian: "perl-base" },
   postgres: { debian: "postgresql", locate: findPostgres },

@@ -44,6 +44,7 @@ export const scenarios = /** @type {const} */ ({
   availability: ["1.34"],
   rotate: ["1.34", "1.20"],
   "rotate-faults": ["1.34"],
+  endpoints: ["1.34"],
   "rotate-production": ["1.34"],
   "rotate-kubespray": ["1.34"],
   "rotate-upgrade": ["1.34"],

@@ -48,6 +48,7 @@ export const coverage: Readonly<Record<Scenario, Coverage | null>> = {
   recovery: ["recover", [/about to expire/, "renew"]],
   maintenance: ["renew", [/\bCAs\b/, "renewCa"], [/killed|rollback/, "resume"]],
   availability: ["renew"],
+  endpoints: ["renew"],
   rotate: ["rotate"],
   "rotate-faults": ["rotate"],
   "rotate-production": ["rotate"],

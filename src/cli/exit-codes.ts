@@ -57,6 +57,7 @@ const special: Partial<Record<ErrorCode, number>> = {
   "state-unsafe": exitCodes.refused,
   "state-full": exitCodes.refused,
   "gate-refused": exitCodes.refused,
+  "endpoint-not-ready": exitCodes.refused,
   "archive-target": exitCodes.refused,
   "archive-full": exitCodes.refused,
   declined: exitCodes.refused,

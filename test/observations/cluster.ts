@@ -25,6 +25,7 @@ import { openApiServer } from "../../src/drivers/kubernetes/probes/api-server.ts
 import type { Dial } from "../../src/drivers/network/dial.ts";
 import { openProbes } from "../../src/drivers/network/probes.ts";
 import { systemTimer } from "../../src/drivers/system/system-timer.ts";
+import type { NodeAddresses } from "../../src/engine/ports/endpoints.ts";
 import type { LiveNodePorts, NodeNetwork } from "../../src/engine/ports/live.ts";
 import type { NodeProcesses } from "../../src/engine/ports/node-processes.ts";
 import { type LabAuthorities, makeControlPlane, makeWorker } from "../../src/lab/control-plane.ts";
@@ -229,9 +230,17 @@ function simulateProcesses(
     },
     canRedirect: async () => true,
   };
+  const addresses: Partial<NodeAddresses> = {
+    async readFacts() {
+      failIf(node, reads.begin(node, "network", "endpoint"));
+      const held = members.flatMap((member) => (member.node === node ? member.address : []));
+      return { hostName: node, held, resolved: new Map(), vrrp: [] };
+    },
+  };
   return {
     processes: processes as NodeProcesses,
     network: network as NodeNetwork,
+    addresses: addresses as NodeAddresses,
     probes: {
       async served(endpoint) {
         const fault = reads.begin(node, "served", `${hostPort(endpoint)} ${endpoint.serverName ?? ""}`);

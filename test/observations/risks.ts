@@ -1,6 +1,7 @@
 // Lists what a plan changes or disrupts, and the precautions that it omits. A more careful plan has a subset of the entries.
 import type { RestartStep } from "../../src/core/model/plan/live-step.ts";
 import type { Plan, Step } from "../../src/core/model/plan/plan.ts";
+import { stopsApiServer } from "../../src/core/plan/common/api-routing.ts";
 import { allSteps } from "../../src/core/plan/common/steps.ts";
 
 const when = (isTrue: boolean, risk: string): readonly string[] => (isTrue ? [risk] : []);
@@ -14,6 +15,7 @@ export function listRisks(plan: Plan): readonly string[] {
     ...when(plan.nodes?.order === "outage", "outage order"),
     ...when(lacks("snapshot"), "no snapshot"),
     ...when(lacks("gate"), "no gate"),
+    ...when(restarts.some(stopsApiServer) && plan.nodes?.routing === undefined, "endpoints ignored"),
     ...steps.flatMap(listStepRisks),
     ...restarts.flatMap((step, index) => listRestartRisks(step, restarts.slice(index + 1))),
     ...(plan.restarts ?? []).flatMap(({ node, consumer, action }) =>

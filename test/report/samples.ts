@@ -450,6 +450,13 @@ export function errorSamples(text: string) {
       silent: [{ node: text, why: "not-ready", reason: text }],
       problem: noReason,
     },
+    "endpoint-not-ready": {
+      step: text,
+      problem: "not-moved",
+      node: text,
+      subject: text,
+      reason: foreignText(text),
+    },
     "workers-failed": {
       failures: [{ node: text, code: text, reason: foreignText(text), outcome: "stuck" }],
       of: 3,
@@ -623,6 +630,17 @@ export function planSamples(text: string) {
   const notices: ByCode<Notice> = {
     "clock-ahead": { code: "clock-ahead", by: "start", path: text, seenAt: at - 86_400_000, now: at },
     "api-pauses": { code: "api-pauses" },
+    "api-endpoint": { code: "api-endpoint", endpoint: text, kind: "kube-vip" },
+    "api-interrupted": { code: "api-interrupted", endpoint: text, nodes: [text], because: "node-address" },
+    "load-balancer-settings": {
+      code: "load-balancer-settings",
+      pauseSeconds: 30,
+      commands: { remove: text, add: text },
+      isByHand: false,
+    },
+    "only-endpoints": { code: "only-endpoints", names: [text] },
+    "budget-exceeded": { code: "budget-exceeded", names: [text] },
+    "kubelet-risks-unknown": { code: "kubelet-risks-unknown", reason: foreignText(text) },
     "copies-elsewhere": { code: "copies-elsewhere", places: [text] },
     corrected: {
       code: "corrected",

@@ -35,6 +35,7 @@ const errorBranches: { readonly [C in ErrorCode]?: readonly Partial<ErrorParams[
   "kubeconfig-test-failed": [{ otherServer: { url: "x", cluster: "x", path: "x" } }],
   "approval-needed": [{ typed: "apply x", digest: "x" }],
   declined: [{ isOneOfSeveral: true }],
+  "endpoint-not-ready": [{ problem: "command-failed" }, { problem: "unreachable" }],
   "gate-refused": [{ objections: [{ code: "member-unreachable", node: "x", reason: foreignText("x") }] }],
   "job-not-started": [{ image: "" }],
   "listen-failed": [{ cause: "EADDRINUSE" }],

@@ -5,6 +5,7 @@ import {
   type ObjectReading,
   listLostAddresses,
 } from "../../core/checks/facts.ts";
+import { classifyEndpoints, type EndpointNode } from "../../core/checks/nodes/api-endpoints.ts";
 import { readKeyAt } from "../../core/checks/observe.ts";
 import { isAtLeast } from "../../core/checks/restart/reloads.ts";
 import { readValidityPeriod } from "../../core/formats/kubeadm-config.ts";
@@ -31,6 +32,7 @@ import { openAdminAccess } from "./api/admin-access.ts";
 import { collectClockEvidence, toClockSource } from "./clock-evidence.ts";
 import { withClockGaps } from "./clock-gaps.ts";
 import { toObjectFacts, unreadableReason } from "./node-view.ts";
+import { hasEndpointToProtect, readEndpointNode } from "./probes/api-endpoints.ts";
 import { probeOutsideMembers } from "./probes/outside-members.ts";
 import { skipLostAddresses } from "./probes/skip-lost-addresses.ts";
 import { readSignedCertificates } from "./signed-certificates.ts";
@@ -96,13 +98,19 @@ export async function readLive(stored: Snapshot, needs: Needs): Promise<Snapshot
 
 async function probeNodes(stored: Snapshot, needs: Needs): Promise<Snapshot> {
   const { target } = stored;
+  const readsEndpoints = needs.live?.endpoints === true && hasEndpointToProtect(stored.nodes);
+  const networks = new Map<string, EndpointNode | undefined>();
   const results = await inParallel(stored.nodes, maxConcurrentNodes, (node) =>
     orUnread(target, needs, node.place, async () => {
       if (node.live === null || needs.live?.processes !== "probed") return node;
       const { port, facts } = node.live;
       const usesShortTimeout =
         needs.live.waitsForExpired === true ? () => false : hasOnlyExpiredCertificates(node.facts);
-      const found = await readLiveFacts(port, facts.inventory, usesShortTimeout);
+      const [found, network] = await allInOrder([
+        readLiveFacts(port, facts.inventory, usesShortTimeout),
+        readsEndpoints ? readEndpointNode(node) : undefined,
+      ]);
+      networks.set(node.name, network);
       return { ...node, live: { port, facts: found } };
     }),
   );
@@ -113,6 +121,9 @@ async function probeNodes(stored: Snapshot, needs: Needs): Promise<Snapshot> {
       ? { nodes }
       : mergeNodes(target, needs, [...stored.unread, ...results])),
     live: nodes.flatMap(({ live }) => live?.facts ?? []),
+    ...(readsEndpoints && {
+      endpoints: classifyEndpoints(nodes.flatMap(({ name }) => networks.get(name) ?? [])),
+    }),
   };
   return needs.live?.validity === true
     ? { ...probed, validity: await readConfiguredValidity(probed) }

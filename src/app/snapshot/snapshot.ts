@@ -3,6 +3,7 @@ import type { IssuedUser } from "../../core/checks/certificates/issued-users.ts"
 import type { Facts, SuppliedAuthorityKey } from "../../core/checks/facts.ts";
 import { mergeFacts } from "../../core/checks/merge-facts.ts";
 import type { NodeName } from "../../core/model/address.ts";
+import type { ApiEndpoint } from "../../core/model/cluster/api-endpoint.ts";
 import type { LiveFacts, CommandsByProcess } from "../../core/model/cluster/live.ts";
 import type { MemberReading, OutsideMember } from "../../core/model/cluster/quorum.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
@@ -151,6 +152,8 @@ export interface LiveNeeds {
   readonly members?: boolean;
   /** The availability of the etcd members on other nodes, if those on the target's nodes have no quorum. */
   readonly outsideMembers?: boolean;
+  /** How clients reach the API servers. Requires probed processes. */
+  readonly endpoints?: boolean;
   readonly clocks?: boolean;
   /** The certificate lifetime from the cluster file or from kubeadm's configuration. */
   readonly validity?: boolean;
@@ -167,6 +170,7 @@ export interface LiveState {
   readonly live: readonly LiveFacts[];
   readonly members: readonly MemberReading[];
   readonly outsideMembers: readonly OutsideMember[];
+  readonly endpoints?: readonly ApiEndpoint[];
   readonly clock?: Facts["clock"];
   readonly validity?: ConfiguredValidity | null;
   readonly authorityKey?: SuppliedAuthorityKey | undefined;

@@ -74,8 +74,10 @@ export async function withPlan<T>(
   known?: RecentReads["inventories"],
 ): Promise<T> {
   const own = listAffectedNodes(plan);
-  const all = resolvePlaces(target, [...own, ...plannedEtcdMembers({ plan }).map(({ node }) => node)]);
-  const live = hasLiveSteps(plan) ? await livePorts(all, plan, target.choice, known) : null;
+  const servers = [...plannedEtcdMembers({ plan }), ...(plan.nodes?.routing?.backends ?? [])];
+  const all = resolvePlaces(target, [...own, ...servers.map(({ node }) => node)]);
+  const opened = hasLiveSteps(plan) ? await livePorts(all, plan, target.choice, known) : null;
+  const live = opened && (await withEndpointClients(target, plan, opened));
   const nodes = resolvePlaces(target, own);
   // Also open nodes that are only read. Querying an etcd member needs a certificate from the CA on its node, and the API stages
   // read certificates and kubeconfigs of further nodes. These nodes are neither locked nor written to.
@@ -92,8 +94,31 @@ export async function withPlan<T>(
       return action({ ...ports, api }, stores).finally(() => api.close());
     }
     const archives = await archivesOfPlan(plan, ports.failpoints);
-    return action({ ...ports, ...archives, ...(await apiPorts(target, plan, ports)) }, stores);
+    const loadBalancer = target.cluster?.loadBalancer && {
+      loadBalancer: (await import("./load-balancer.ts")).openLoadBalancer(target),
+    };
+    return action(
+      { ...ports, ...archives, ...loadBalancer, ...(await apiPorts(target, plan, ports)) },
+      stores,
+    );
   });
+}
+
+/** Adds the workers from which the run only probes an endpoint. They are not contacted yet, so they cannot block a resume. */
+async function withEndpointClients(
+  target: Target,
+  { nodes }: Plan,
+  opened: ReadonlyMap<NodeName, LiveNodePorts>,
+): Promise<ReadonlyMap<NodeName, LiveNodePorts>> {
+  const clients = (nodes?.routing?.endpoints ?? [])
+    .flatMap((one) => one.clients)
+    .filter((node) => !opened.has(node));
+  const all = new Map(opened);
+  for (const { name, place } of resolvePlaces(target, clients)) {
+    const port = await place.live({ node: name, processes: [], etcd: null, runtimeEndpoint: null }, {});
+    if (port !== null) all.set(name, port);
+  }
+  return all;
 }
 
 async function apiPorts(

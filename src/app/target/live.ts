@@ -18,6 +18,7 @@ import { foreignText, makeReason, joinReasons } from "../../core/model/reason.ts
 import { openEtcdMember } from "../../drivers/etcd/etcd-member.ts";
 import { createDiskReader } from "../../drivers/files/node-disk.ts";
 import { openApiServer } from "../../drivers/kubernetes/probes/api-server.ts";
+import { openNodeAddresses } from "../../drivers/network/node-addresses.ts";
 import { openNodeNetwork } from "../../drivers/network/node-network.ts";
 import { type ClientPairs, openProbes } from "../../drivers/network/probes.ts";
 import { type ProcessConsumer, openProcesses } from "../../drivers/runtime/open-processes.ts";
@@ -76,6 +77,7 @@ export function openLive(
     readDisk: createDiskReader(host, evictionThresholds, root),
     api: openApiServer(),
     network: openNodeNetwork(host),
+    addresses: openNodeAddresses(host),
     timer: systemTimer,
   };
 }

@@ -7,6 +7,7 @@ import { remoteColdCopy, remoteCopyReader, remoteSize } from "../../drivers/etcd
 import { createDiskReader } from "../../drivers/files/node-disk.ts";
 import { openApiServer } from "../../drivers/kubernetes/probes/api-server.ts";
 import { dialThrough, isTunnelRefused } from "../../drivers/network/dial.ts";
+import { openNodeAddresses } from "../../drivers/network/node-addresses.ts";
 import { openNodeNetwork } from "../../drivers/network/node-network.ts";
 import { type ClientPairs, openProbes } from "../../drivers/network/probes.ts";
 import { openProcesses } from "../../drivers/runtime/open-processes.ts";
@@ -62,6 +63,7 @@ export function openRemoteLive(
     readDisk: createDiskReader(host, inventory.evictionThresholds),
     api: openApiServer(dial),
     network: openNodeNetwork(host),
+    addresses: openNodeAddresses(host),
     timer: systemTimer,
     refusesTunnel: (endpoint, signal) =>
       isTunnelRefused(dial, { kind: "tcp", host: endpoint.host, port: endpoint.port }, signal),

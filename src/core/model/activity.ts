@@ -6,6 +6,9 @@ type CallKind = "ssh-login" | "shell" | "connect" | "probe" | "request" | "api" 
 /** A condition that is polled, a series of reads, or a fixed delay. */
 type ConditionKind =
   | "api-server"
+  | "api-endpoint"
+  | "endpoint-pause"
+  | "virtual-ip"
   | "api-object"
   | "etcd-members"
   | "node-list"

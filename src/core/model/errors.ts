@@ -1,5 +1,6 @@
 // The error type and its closed set of codes, each with typed parameters. `report` turns them into localised messages. Parameters
 // must never contain prose or key material.
+import type { EndpointProblem } from "./cluster/api-endpoint.ts";
 import type { StoredCapabilities } from "./cluster/capabilities.ts";
 import type { SupervisorRef } from "./cluster/live.ts";
 import type { MoveAdvice } from "./cluster/moved-node.ts";
@@ -267,6 +268,7 @@ export interface ErrorParams {
     readonly silent: readonly UnreadyNode[];
     readonly problem: Reason;
   };
+  "endpoint-not-ready": EndpointProblem & { readonly step: string };
   /** Some workers failed, out of a total of `of`. `left` lists the workers that were skipped because too many had failed. */
   "workers-failed": {
     readonly failures: readonly {

@@ -39,6 +39,7 @@ import { tryParseDuration } from "../model/duration.ts";
 import { AppError } from "../model/errors.ts";
 import { arrayOrEmpty, objectOrEmpty } from "../model/untrusted-json.ts";
 import { type ConnectionContext, connectionFields, sshDefaults, toConnection } from "./cluster-connection.ts";
+import { findLoneBackendCommand, loadBalancer } from "./cluster-load-balancer.ts";
 import { renewalPolicy } from "./cluster-renewal-policy.ts";
 import { findNodeConflicts } from "./cluster-rules.ts";
 import { isProfilePath } from "./is-profile-path.ts";
@@ -71,6 +72,7 @@ const nodesFields = {
   nodes: nonEmptyList(node),
   copies: v.optional(list(parsed(tryParseObjectName, "not-of-form", [objectExample]))),
   globalCluster: v.optional(mapping({ kubeconfig: filePath, context: v.optional(text) })),
+  loadBalancer: v.optional(loadBalancer),
 };
 
 /** The top-level keys for a control plane that is hosted in another cluster's pods. */
@@ -159,12 +161,17 @@ export function parseClusterFile(source: string | null, path: string, profiles: 
         nodes: fields.nodes.map((one) => toNode(one, { file: path, defaults: fields.ssh })),
         ...(fields.copies !== undefined && fields.copies.length > 0 && { copies: fields.copies }),
         ...(fields.globalCluster && { globalCluster: toKubeconfig(fields.globalCluster, path) }),
+        ...(fields.loadBalancer && { loadBalancer: fields.loadBalancer }),
       }),
     ),
   );
   const result = parseConfig(source, {
     schema: (data) => (hasOnlyKubeconfig(data) ? withoutNodes : isHosted(data) ? hosted : onNodes),
-    rules: (data) => [...findRepeatedPolicy(data), ...(isHosted(data) ? [] : findNodeConflicts(data, path))],
+    rules: (data) => [
+      ...findRepeatedPolicy(data),
+      ...findLoneBackendCommand(data),
+      ...(isHosted(data) ? [] : findNodeConflicts(data, path)),
+    ],
     warnings: (data) => findUnsafeSettings(data, listNames(data)),
   });
   if ("faults" in result) throw new AppError("cluster-invalid", { path, faults: result.faults });
@@ -179,7 +186,7 @@ function hasOnlyKubeconfig(data: unknown): boolean {
 
 function toCluster(
   fields: FieldValues<ReturnType<typeof commonFields>>,
-  location: Pick<Cluster, "nodes" | "api" | "scope" | "copies" | "globalCluster">,
+  location: Pick<Cluster, "nodes" | "api" | "scope" | "copies" | "globalCluster" | "loadBalancer">,
 ): Cluster {
   return {
     name: fields.name,

@@ -62,6 +62,7 @@ const eventTypes: Readonly<Record<RunEvent["type"], true>> = {
   "nodes-ready": true,
   "pods-awaited": true,
   "availability-warning": true,
+  endpoint: true,
   "worker-failed": true,
   "leader-moved": true,
   "run-adopted": true,

@@ -50,6 +50,7 @@ const conflicts = new Set<ErrorCode>([
   "declined",
   "state-full",
   "gate-refused",
+  "endpoint-not-ready",
 ]);
 
 const badRequests = new Set<ErrorCode>(["usage", "value-invalid", "name-unknown", "confirmation-needed"]);

@@ -15,6 +15,8 @@ const codesBeforeStart: ReadonlySet<string> = new Set([
   "run-unfinished",
 ]);
 
+const safetyCodes: ReadonlySet<string> = new Set(["gate-refused", "endpoint-not-ready"]);
+
 /** Returns the renewals that failed or were interrupted since the last successful one, newest first. */
 export function listFailedRuns({ runs }: Pick<ClusterRecord, "runs">): readonly RunRecord[] {
   const renewals = runs.filter(
@@ -32,7 +34,8 @@ export function hasStarted({ progress }: RunRecord): boolean {
 /** Counts the failures since the last successful run. A run that a safety check stopped is never retried, so it counts fully. */
 export function countFailures(record: Pick<ClusterRecord, "runs">): number {
   return listFailedRuns(record).reduce(
-    (sum, { progress }) => sum + (progress.errorCodes.includes("gate-refused") ? maxFailures : 1),
+    (sum, { progress }) =>
+      sum + (progress.errorCodes.some((code) => safetyCodes.has(code)) ? maxFailures : 1),
     0,
   );
 }

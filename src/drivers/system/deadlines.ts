@@ -26,6 +26,8 @@ const defaultsMs = {
   containerRuntime: 20_000,
   /** A connection or a statement. It is shorter than the 50 s for which InnoDB waits for a lock by default. */
   sql: 20_000,
+  /** A command that removes or adds a backend. It may wait for connections to drain, which takes 300 s on AWS. */
+  loadBalancerCommand: 600_000,
   oidc: 15_000,
   /** A credential plugin, while the operator types a password or follows a login URL. */
   credentialPlugin: 300_000,

@@ -249,6 +249,9 @@ function withOwnEntry(view: RunView, { at, body }: JournalEntry, put: Put): RunV
         hasStuckWorkers: false,
         window: body.window ?? view.window,
       };
+    case "endpoint-left":
+    case "endpoint-joined":
+      return view;
     case "adopted":
       return { ...view, adopted: true };
     case "rollback-started":

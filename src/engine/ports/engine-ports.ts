@@ -6,6 +6,7 @@ import type { Actor } from "../../core/model/run/run.ts";
 import type { Profile } from "../../core/profile/profile.ts";
 import type { Archives } from "./archives.ts";
 import type { ClusterApis, ClusterApi } from "./cluster-api.ts";
+import type { LoadBalancer } from "./endpoints.ts";
 import type { RunEventSink, Clock, Failpoints, KeyGenerator, Randomness } from "./environment.ts";
 import type { LiveNodes } from "./live.ts";
 import type { StateDirectory, Processes } from "./state.ts";
@@ -30,6 +31,8 @@ export interface EnginePorts {
   readonly audience: RunEventSink;
   /** Access to the running nodes; absent in a files-only run. */
   readonly live?: LiveNodes;
+  /** Absent unless the cluster file has settings for it. */
+  readonly loadBalancer?: LoadBalancer;
   /** The Kubernetes APIs that stages and steps connect to when they start; absent in a files-only run. */
   readonly apis?: ClusterApis;
   /**

@@ -3,7 +3,7 @@
 import type { Activity } from "../../core/model/activity.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import type { Availability } from "../../core/model/cluster/availability.ts";
-import type { EtcdDirectories, Endpoint, ServedFacts } from "../../core/model/cluster/live.ts";
+import type { EtcdDirectories, Endpoint, LeaseName, ServedFacts } from "../../core/model/cluster/live.ts";
 import type { AddressProbe } from "../../core/model/cluster/moved-node.ts";
 import type { MemberReading } from "../../core/model/cluster/quorum.ts";
 import type { NodeReport } from "../../core/model/cluster/readiness.ts";
@@ -13,6 +13,7 @@ import type { Reason } from "../../core/model/reason.ts";
 import type { Snapshot } from "../../core/model/run/run.ts";
 import type { NodeDisk } from "../../core/plan/common/disk-reserve.ts";
 import type { RequiredAccess } from "../../core/plan/repair/required-access.ts";
+import type { NodeAddresses } from "./endpoints.ts";
 import type { NodeProcesses } from "./node-processes.ts";
 
 /**
@@ -35,6 +36,8 @@ export interface LiveNodePorts {
   readonly api: ApiServer;
   /** Absent for a hosted control plane. */
   readonly network?: NodeNetwork;
+  /** Absent for a hosted control plane. */
+  readonly addresses?: NodeAddresses;
   readonly timer: Timer;
   /** Returns true if the node's SSH server allows no connection to a listener. Waits for no response. Absent without SSH. */
   refusesTunnel?(endpoint: Endpoint, signal?: AbortSignal): Promise<boolean>;
@@ -188,6 +191,8 @@ export interface ApiServer {
   ): Promise<{ readonly leases: readonly LeaderLease[] } | { readonly failure: Reason }>;
   /** Clears the holder of a leader lease if that holder is known to be gone. Returns whether it did. */
   releaseLease?(request: LeaseRelease, signal?: AbortSignal): Promise<boolean>;
+  /** Replaces the holder of a Lease with its successor. Returns whether it did. */
+  transferLease?(request: LeaseTransfer): Promise<boolean>;
   /** Returns the actions that the server denies to the user, or null if it is not ready or cannot be asked. */
   listDenied?(request: PermissionsRequest, signal?: AbortSignal): Promise<readonly RequiredAccess[] | null>;
   /** Returns true only if the node's kubelet responds to the API server with 401. */
@@ -213,6 +218,12 @@ export interface LeaseRelease extends Omit<WriteCheckRequest, "name"> {
   readonly node: NodeName;
   /** Start time of the node's current process, by that node's clock. A lease renewed since then is not released. */
   readonly successorStartedAt: number;
+}
+
+export interface LeaseTransfer extends Omit<WriteCheckRequest, "name"> {
+  readonly lease: LeaseName;
+  /** The new holder for each identity that the present one may have. Any other holder keeps the Lease. */
+  readonly successors: ReadonlyMap<string, string>;
 }
 
 export interface LeasesRequest extends Omit<WriteCheckRequest, "name"> {

@@ -14,6 +14,7 @@ import { allSteps, listRestartSteps } from "../../core/plan/common/steps.ts";
 import { isTouched } from "../journal/node-progress.ts";
 import { updateCopies } from "../journal/update-copies.ts";
 import { mapInParallel } from "../run/batches.ts";
+import { rejoinEndpoints } from "../run/endpoints/membership.ts";
 import { inKubeletBatches } from "../run/kubelets/in-batches.ts";
 import { groupSteps, isByNode, type StepGroup, stepsOf } from "../run/phases.ts";
 import { checkSignal, nodeOf, currentRunView, type RunContext } from "../run/run-context.ts";
@@ -169,6 +170,7 @@ async function undoRoll(context: RunContext, undos: readonly GroupUndo[]): Promi
       }
       for (const { undo } of own.toReversed()) await undo.run();
       for (const { undo } of own) await undo.afterRestore?.();
+      await rejoinEndpoints(context, node);
       await updateCopies(context);
     });
   }

@@ -161,7 +161,7 @@ function staysOpen(context: RunContext, error: AppError): boolean {
   if (context.plan.nodes === undefined) return false;
   if (isAppError(error, "node-failed"))
     return error.params.done.length > 0 || error.params.outcome !== "rolled-back";
-  if (isAppError(error, "gate-refused") || isAppError(error, "workers-failed")) return true;
+  if (["gate-refused", "endpoint-not-ready", "workers-failed"].includes(error.code)) return true;
   const { steps } = currentRunView(context);
   const records = listRestartSteps(context.plan).flatMap(({ id }) => steps.get(id) ?? []);
   // Restoring the files that a process has just recovered from would bring the outage back.

@@ -12,15 +12,18 @@ import { AppError, isAppError } from "../../core/model/errors.ts";
 import { isRenewing } from "../../core/model/plan/operation-kind.ts";
 import type { Phase } from "../../core/model/plan/plan.ts";
 import { makeReason, type Reason } from "../../core/model/reason.ts";
+import { stopsApiServer } from "../../core/plan/common/api-routing.ts";
 import { planOfNode } from "../../core/plan/common/steps.ts";
 import { isNodeDone, isTouched } from "../journal/node-progress.ts";
 import { updateCopies } from "../journal/update-copies.ts";
 import { isRunStopError, rollBackNode } from "../rollback/roll-back-node.ts";
 import { loadStepHandler } from "../steps/handlers.ts";
 import { plannedEtcdMembers, readMembers } from "../steps/processes/members.ts";
+import { isPending } from "../steps/processes/outage.ts";
 import { isRestartUndecided } from "../steps/processes/restart-evidence.ts";
 import type { DriveMode } from "../steps/step-handler.ts";
 import { mapInParallel } from "./batches.ts";
+import { leaveEndpoints, rejoinEndpoints } from "./endpoints/membership.ts";
 import { findStepInProgress, findFailedStep } from "./failed-step.ts";
 import { inKubeletBatches, preparePacing } from "./kubelets/in-batches.ts";
 import { groupSteps } from "./phases.ts";
@@ -32,15 +35,19 @@ type RollNode = Phase["nodes"][number];
 /**
  * Renews the control-plane nodes of a plan one at a time (the `roll` phase).
  * @throws AppError `node-failed` with the failure as its cause; `gate-refused` if a precondition check fails because of another
- *   node; `interrupted`, `lock-lost`
+ *   node; `endpoint-not-ready`, `interrupted`, `lock-lost`
  */
 export async function roll(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
   await preparePacing(context);
-  for (const each of await inOrder(context, phase.nodes)) {
+  const nodes = await inOrder(context, phase.nodes);
+  const finished = phase.nodes.filter((each) => !nodes.includes(each));
+  for (const { node } of finished) await rejoinEndpoints(context, node);
+  for (const each of nodes) {
     checkSignal(context);
     await inKubeletBatches(context, [each.node], async () => {
       context.emit({ type: "node-started", node: each.node });
       await rollOne(context, { phase, each, mode });
+      await rejoinEndpoints(context, each.node);
       await updateCopies(context);
       reportNodeDone(context, each.node);
     });
@@ -65,8 +72,13 @@ interface NodeTask {
 }
 
 async function rollOne(context: RunContext, { phase, each, mode }: NodeTask): Promise<void> {
+  const groups = groupSteps({ ...phase, nodes: [each] });
+  const leaves = each.steps.some((step) => stopsApiServer(step) && isPending(context, step));
+  const firstChange = groups.findIndex(({ kind }) => kind !== "gate");
   try {
-    for (const { kind, steps, phase: id } of groupSteps({ ...phase, nodes: [each] })) {
+    for (const [index, { kind, steps, phase: id }] of groups.entries()) {
+      // Leave before the first write, because the kubelet stops an API server as soon as its manifest changes.
+      if (leaves && index === firstChange) await leaveEndpoints(context, each.node);
       context.emit({ type: "phase-started", phase: id, steps: steps.length });
       await (await loadStepHandler(kind))[mode](context, steps);
     }
@@ -88,6 +100,7 @@ async function failedNode(context: RunContext, phase: Phase, { node, error }: Fa
   if (
     isRunStopError(error) ||
     isRestartUndecided(error) ||
+    isAppError(error, "endpoint-not-ready") ||
     context.signal?.aborted === true ||
     isCausedByOtherNodes(context, { node, error })
   )

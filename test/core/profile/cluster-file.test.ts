@@ -143,7 +143,7 @@ describe("a cluster file", () => {
   it("reports errors under the name that the file uses, and suggests only standard names", () => {
     const lines = [...head, "nodes: [{name: m1}]", "upkeep: {renew: always}", "constructor: 1", "other: 2"];
     const expected =
-      "apiVersion kind name profile set labels requiredApprovals acceptUncheckedBackends validity renewalPolicy ssh nodes copies globalCluster".split(
+      "apiVersion kind name profile set labels requiredApprovals acceptUncheckedBackends validity renewalPolicy ssh nodes copies globalCluster loadBalancer".split(
         " ",
       );
     expect(faultsOf(lines.join("\n"))).toMatchObject([
@@ -428,5 +428,26 @@ describe("an error in a cluster file", () => {
         expect(found.toSorted()).toEqual(expected);
       }),
     );
+  });
+});
+
+describe("loadBalancer", () => {
+  const nodes = "nodes: [{name: m1}]";
+
+  it("has a pause and two commands", () => {
+    const text = [...head, nodes, "loadBalancer: {pause: 2m, removeBackend: a, addBackend: b}"].join("\n");
+    expect(parseCluster(text, path).loadBalancer).toEqual({
+      pauseSeconds: 120,
+      commands: { remove: "a", add: "b" },
+    });
+  });
+
+  it.each([
+    ["removeBackend: a", "missing"],
+    ["addBackend: a", "missing"],
+    ["pause: 30d", "not-a-duration"],
+    ["pause: 30", "not-a-duration"],
+  ])("rejects {%s}", (setting, fault) => {
+    expect(faultsOf([...head, nodes, `loadBalancer: {${setting}}`].join("\n"))).toMatchObject([{ fault }]);
   });
 });

@@ -25,6 +25,8 @@ export interface ClusterOptions {
   readonly share?: string;
 }
 
+export type EndpointKind = "haproxy" | "kube-vip" | "keepalived" | "nginx";
+
 export interface Cluster extends Hosts {
   /** Returns the name of an image that the control-plane nodes already have. All nodes have `tool`. */
   image(name: "etcd" | "kube-apiserver" | "kube-controller-manager" | "kube-scheduler" | "tool"): string;
@@ -33,6 +35,8 @@ export interface Cluster extends Hosts {
    * program, which goes to /usr/local/bin. Shared libraries are added. The first file is the image's command.
    */
   addImage(name: string, files: readonly string[]): Promise<void>;
+  /** Changes how clients reach the API. A new cluster has haproxy. */
+  setEndpoint(kind: EndpointKind): Promise<void>;
   /** Runs kubectl as the administrator and returns stdout. Throws if it fails. */
   kubectl(args: readonly string[], options?: CommandOptions): Promise<string>;
   /** Runs the action while two clients write through the load balancer, and then reads their objects back. */
@@ -69,6 +73,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     image: (name) =>
       `rig.invalid/${name}:${name === "tool" ? "1" : name === "etcd" ? readSetting(directory, "ETCD_TAG") : version}`,
     addImage: async (name, files) => void (await hosts.run(["image", name, ...files])),
+    setEndpoint: async (kind) => void (await hosts.run(["endpoint", kind])),
     kubectl: (args, commandOptions) => hosts.run(["net", ...kubectl, ...args], commandOptions),
     underLoad: (action) => underLoad(cluster, action),
     reboot: async (...names) => void (await hosts.run(["reboot", ...names])),

@@ -23,6 +23,7 @@ KUBE=etc/kubernetes
 . "$HERE/kubeadm/nodes.sh"
 . "$HERE/kubeadm/up.sh"
 . "$HERE/kubeadm/addresses.sh"
+. "$HERE/kubeadm/endpoint.sh"
 . "$HERE/kubeadm/expire.sh"
 . "$HERE/kubeadm/rotate.sh"
 . "$HERE/kubeadm/check-files.sh"
@@ -47,6 +48,7 @@ Usage: ha.sh COMMAND
   mark                            Record the state that prove compares with
   reboot HOST...                  Cut the power of hosts
   address ACTION HOST=NUMBER...   Give hosts new addresses; ACTION is add, switch or reboot
+  endpoint KIND                   Put the API behind haproxy, kube-vip, keepalived or nginx
   join HOST                       Run kubeadm join on the spare host, or again on a node
   image NAME:TAG FILE...          Build an image and import it on every node
   etcdctl ARG...                  Run etcdctl against all members
@@ -65,6 +67,7 @@ case ${1:-} in
   expire | harden | rotate | status | prove | mark | reboot | address | net) require_running && "$@" ;;
   join) require_running && join_again "${2:?}" ;;
   image) require_running && add_image "${@:2}" ;;
+  endpoint) require_running && endpoint "${2:-}" ;;
   ssh) require_running && on "${@:2}" ;;
   load) require_running && run_load "${2:-60}" ;;
   etcdctl) require_running && etcd_client "${@:2}" ;;

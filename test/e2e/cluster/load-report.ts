@@ -16,6 +16,7 @@ export interface Write {
 
 export type LoadEvent =
   | Write
+  | { readonly type: "moved"; readonly at: number }
   | { readonly type: "ready" | "stopped"; readonly host: string; readonly at: number }
   | { readonly type: "term"; readonly term: number; readonly at: number };
 
@@ -42,11 +43,13 @@ export interface LoadReport {
   readonly stops: readonly Stop[];
   /** The times of etcd's elections. */
   readonly elections: readonly number[];
+  /** The times at which a virtual IP moved, which resets its connections. */
+  readonly moves: readonly number[];
 }
 
 export interface LoadLimits {
   readonly maxGapMs?: number;
-  /** The number of failed writes that one stop or election may cause. The default is one for each writer. */
+  /** The number of failed writes that one stop, election or move may cause. The default is one for each writer. */
   readonly maxFailures?: number;
 }
 
@@ -100,6 +103,7 @@ export function summarizeLoad(events: readonly LoadEvent[], stored: ReadonlySet<
       .filter((name) => !stored.has(name)),
     stops,
     elections: termStarts.slice(1),
+    moves: events.flatMap(({ type, at }) => (type === "moved" ? at : [])),
   };
 }
 
@@ -131,7 +135,7 @@ export function findViolations(report: LoadReport, limits: LoadLimits = {}): rea
     if (longestGapMs > maxGapMs) add("long-gap", `${name}: ${longestGapMs} ms`);
   }
 
-  const disruptions = [...report.stops.map(({ at }) => at), ...report.elections]
+  const disruptions = [...report.stops.map(({ at }) => at), ...report.elections, ...report.moves]
     .toSorted((a, b) => a - b)
     .map((at) => ({ at, allowed: maxFailures }));
   for (const write of report.failures) {
@@ -146,9 +150,9 @@ export function findViolations(report: LoadReport, limits: LoadLimits = {}): rea
   return violations;
 }
 
-export function describeLoad({ writers, failures, stops, elections }: LoadReport): string {
+export function describeLoad({ writers, failures, stops, elections, moves }: LoadReport): string {
   return [
-    `${stops.length} stops of API servers, ${elections.length} etcd elections`,
+    `${stops.length} stops of API servers, ${elections.length} etcd elections, ${moves.length} moves of the endpoint`,
     ...writers.map(
       ({ name, writes, failed, retried, longestGapMs }) =>
         `${name}: ${writes} writes, ${retried} retried, ${failed} failed, longest gap ${longestGapMs} ms`,

@@ -7,6 +7,7 @@ import { type ReconfigurationInput, refuseReconfiguration } from "../../../core/
 import { planAddressChange } from "../../../core/plan/reconfigure/plan-address-change.ts";
 import { planKubeletServing } from "../../../core/plan/reconfigure/plan-kubelet-serving.ts";
 import { type AddressRequest, resolveChange } from "../../../core/plan/reconfigure/resolve-change.ts";
+import { withKubeletRisks } from "../../snapshot/api/kubelet-risks.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
 import { listNodesWithoutAccess, readSettings, type MissingAccess } from "../../snapshot/settings.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
@@ -76,7 +77,8 @@ async function withInput(
     // A certificate is renewed along the way only if the run could not succeed with it.
     const request = { ...withConfiguredValidity(asked.request, snapshot), withinSeconds: 0 };
     const frame = buildFrame(snapshot, asked);
-    return plan({ ...(await readSettings(snapshot)), facts: snapshot.facts, frame, request }, snapshot);
+    const input = { ...(await readSettings(snapshot)), facts: snapshot.facts, frame, request };
+    return withKubeletRisks(snapshot, await plan(input, snapshot));
   });
 }
 

@@ -10,6 +10,7 @@ import { replacedSlots } from "../../../core/plan/copies/stages.ts";
 import { findSkippedCertificates } from "../../../core/plan/renew/skipped-certificates.ts";
 import { withNextStep } from "../../queries/check/check-result.ts";
 import { checkSnapshot, evaluateSnapshot } from "../../queries/check/check.ts";
+import { withKubeletRisks } from "../../snapshot/api/kubelet-risks.ts";
 import { searchPeers } from "../../snapshot/peers.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
@@ -73,7 +74,7 @@ export function planRenewal(target: Target, asked: RenewalRequest): Promise<Plan
         : refusal,
     );
     return {
-      plan: { ...plan, refusals },
+      plan: await withKubeletRisks(whole, { ...plan, refusals }),
       unwritable,
       ...advice,
       step: checked?.next,

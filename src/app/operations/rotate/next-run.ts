@@ -7,7 +7,9 @@ import {
   type RotationStatus,
   type StageOptions,
 } from "../../../core/model/plan/key-rotation.ts";
+import type { EndpointNotice } from "../../../core/model/plan/notice.ts";
 import { joinReasons } from "../../../core/model/reason.ts";
+import { describeRouting } from "../../../core/plan/common/api-routing.ts";
 import { canonicalJson } from "../../../core/plan/common/digest.ts";
 import { buildMark, pickStageOptions } from "../../../core/plan/rotation/approval.ts";
 import { refuseUncheckedFiles } from "../../../core/plan/rotation/damage.ts";
@@ -22,6 +24,7 @@ import {
   selectBlocking,
   type UnreadPart,
 } from "../../../core/plan/rotation/sequence.ts";
+import { readKubeletRisks } from "../../snapshot/api/kubelet-risks.ts";
 import type { ExecutedRun, Next } from "../operation.ts";
 import { isOutage, planFollowingRun, planRotationStage, type StageTask } from "./plan-stage.ts";
 import type { RotateOptions } from "./request.ts";
@@ -75,7 +78,7 @@ export async function findNextRun(
     refuseBlindSpots(listBlockingBlindSpots(record, status.next, status.blindSpots), stage, options);
   const planned = await planRotationStage(snapshot, { ...rotation, stage, missedRestarts: missed?.restarts });
   const preview = needsApproval
-    ? { ...buildPreview(snapshot, rotation, status), plan: planned.plan }
+    ? { ...(await buildPreview(snapshot, rotation, status)), plan: planned.plan }
     : undefined;
   return { type: "plan", ...planned, preview, recent: snapshot.recent, isLast: stage === "close" };
 }
@@ -92,15 +95,18 @@ function refuseUnavailable(snapshot: RotationSnapshot, { record, options }: Rota
   if (isOutage(snapshot, record) && !options.acceptOutage) throw refuse({ why: "outage", certificates });
 }
 
-function buildPreview(
+async function buildPreview(
   snapshot: RotationSnapshot,
   { record, options }: Rotation,
   status: RotationSurvey,
-): RotationPreview {
+): Promise<RotationPreview> {
+  const stages = listStages(record, status.next, options.finishes);
+  const isRolling = !isOutage(snapshot, record) && stages.some((stage) => stage !== "close");
   const { restarted, withDowntime, notSelected, dependants, notices } = status;
   return {
     record,
-    stages: listStages(record, status.next, options.finishes),
+    stages,
+    availability: isRolling ? await forecastAvailability(snapshot, record) : [],
     restarted,
     withDowntime,
     notSelected,
@@ -112,13 +118,25 @@ function buildPreview(
   };
 }
 
+/** The later stages are not planned yet. Every rotation restarts all API servers, and one of the cluster CA also all kubelets. */
+async function forecastAvailability(
+  snapshot: RotationSnapshot,
+  { keys }: Rotation["record"],
+): Promise<readonly EndpointNotice[]> {
+  const nodes = snapshot.nodes.map(({ name }) => name);
+  return [
+    ...describeRouting({ ...snapshot, loadBalancer: snapshot.target.cluster?.loadBalancer }, nodes),
+    ...(await readKubeletRisks(snapshot, keys.some(({ name }) => name === "ca") ? nodes : [])),
+  ];
+}
+
 /** Previews the stages behind a run that only updates the API. The first is planned, so that its refusals precede any change. */
 async function previewAhead(
   snapshot: RotationSnapshot,
   rotation: Rotation,
   status: RotationSurvey,
 ): Promise<RotationPreview | undefined> {
-  const preview = buildPreview(snapshot, rotation, status);
+  const preview = await buildPreview(snapshot, rotation, status);
   if (preview.stages.length === 0)
     return preview.restarted.length > 0 || status.dependants.some(({ leaves }) => leaves)
       ? preview

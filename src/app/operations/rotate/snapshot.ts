@@ -27,6 +27,7 @@ export function withRotationSnapshot<T>(
     processes: "probed",
     members: target.kind === "cluster",
     outsideMembers: true,
+    endpoints: true,
     clocks: true,
     validity: true,
   },

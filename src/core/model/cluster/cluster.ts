@@ -1,6 +1,7 @@
 // A cluster as the operator describes it in `cluster.yaml`: its nodes and how to connect to each.
 import type { NodeName } from "../address.ts";
 import type { ConfigProblem } from "../config-problem.ts";
+import type { LoadBalancerSettings } from "./api-endpoint.ts";
 import type { ObjectName } from "./api-object.ts";
 import type { InClusterScope } from "./in-cluster.ts";
 import type { RenewalPolicy } from "./renewal-policy.ts";
@@ -63,6 +64,7 @@ export interface Cluster {
   readonly copies?: readonly ObjectName[];
   /** The TKEStack management cluster that stores this cluster's ClusterCredential. */
   readonly globalCluster?: KubeconfigSelection;
+  readonly loadBalancer?: LoadBalancerSettings;
   /** The lifetime of new certificates, unless `--validity` is given. */
   readonly validitySeconds?: number;
   /** Labels by which `perennial serve` selects clusters for replicas, waves, permissions and notifications. */

@@ -132,10 +132,27 @@ export interface EtcdSlot extends Pick<EtcdDirectories, "walDirectory"> {
   readonly client: SlotId | null;
 }
 
+/** The fields by which the process drivers find kube-vip or keepalived. */
+export type VipProcess = Pick<ProcessSlot, "consumer" | "manifest" | "container" | "pod" | "unit">;
+
+export interface LeaseName {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** A static pod that can hold a virtual IP. */
+export type VipPod = { readonly process: VipProcess } &
+  /** `lease` is null if kube-vip announces routes instead of electing one holder. */
+  (
+    | { readonly kind: "kube-vip"; readonly endpoint: Endpoint; readonly lease: LeaseName | null }
+    | { readonly kind: "keepalived" }
+  );
+
 export interface LiveInventory {
   readonly node: NodeName;
   readonly processes: readonly ProcessSlot[];
   readonly etcd: EtcdSlot | null;
+  readonly vipPods?: readonly VipPod[];
   /** Client certificates for health checks of servers that reject anonymous requests, in the order in which they are tried. */
   readonly apiClients?: readonly Holder[];
   /** The container runtime endpoint from the kubelet's flags or configuration; null if it is not set. */

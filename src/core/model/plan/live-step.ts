@@ -1,5 +1,6 @@
 // The plan steps that act on a running node: etcd snapshots, restarts, health gates and live verification.
 import type { NodeName } from "../address.ts";
+import type { ApiRouting } from "../cluster/api-endpoint.ts";
 import type { Endpoint, EtcdDirectories, HealthCheck, ProcessCommands } from "../cluster/live.ts";
 import type { MinReady } from "../cluster/readiness.ts";
 import type { SlotId } from "../pki/inventory.ts";
@@ -159,4 +160,6 @@ export interface PlanCluster {
   readonly acceptOutage: boolean;
   /** Set if there are workers: how many are renewed in parallel, and how many may fail before the rest are skipped. */
   readonly workers?: { readonly batch: number; readonly tolerated: number };
+  /** Set if a rolling run may restart one of several API servers, or the holder of their virtual IP. */
+  readonly routing?: ApiRouting;
 }

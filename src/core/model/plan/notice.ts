@@ -1,4 +1,5 @@
 // Notices of a plan: its side effects, and the work that is left to the operator.
+import type { ApiEndpoint, InterruptionCause, LoadBalancerSettings } from "../cluster/api-endpoint.ts";
 import type { ClockAhead } from "../cluster/clock.ts";
 import type { PlatformFacts } from "../cluster/platform.ts";
 import type { ApiPod, SlotId } from "../pki/inventory.ts";
@@ -37,6 +38,7 @@ export type Notice =
   /** The locations in which the distribution keeps copies that the plan does not update. */
   | { readonly code: "copies-elsewhere"; readonly places: readonly string[] }
   | SigningBundleNotice
+  | EndpointNotice
   | {
       readonly code: "validity-capped";
       readonly slot: SlotId;
@@ -228,3 +230,23 @@ export type Notice =
   | { readonly code: "kubelet-serving-untrusted"; readonly slots: readonly SlotId[] }
   /** Occurs only in plans that earlier releases stored. */
   | { readonly code: "kubelet-serving-left"; readonly path: string; readonly isRotated: boolean };
+
+/** The effect of a plan's restarts on the endpoints of the API and of Services. */
+export type EndpointNotice =
+  | {
+      readonly code: "api-endpoint";
+      readonly endpoint: string;
+      readonly kind: Exclude<ApiEndpoint["kind"], "fixed">;
+    }
+  | {
+      readonly code: "api-interrupted";
+      /** Null if the plan has only one API server. */
+      readonly endpoint: string | null;
+      readonly nodes: readonly string[];
+      readonly because: InterruptionCause;
+    }
+  | ({ readonly code: "load-balancer-settings"; readonly isByHand: boolean } & LoadBalancerSettings)
+  /** `names` are Services, as `NAMESPACE/NAME`. */
+  | { readonly code: "only-endpoints"; readonly names: readonly string[] }
+  | { readonly code: "budget-exceeded"; readonly names: readonly string[] }
+  | { readonly code: "kubelet-risks-unknown"; readonly reason: Reason };

@@ -1,5 +1,6 @@
 // Progress events of a run. They are shown to the user, or printed as JSON with `-o json`.
 import type { NodeName } from "../address.ts";
+import type { EndpointEvent } from "../cluster/api-endpoint.ts";
 import type { ObjectRef } from "../cluster/api-object.ts";
 import type { AvailabilityWarning } from "../cluster/availability.ts";
 import type { ReadyCount } from "../cluster/readiness.ts";
@@ -49,6 +50,7 @@ export type RunEvent =
   /** The run waits until the pods of restarted kubelets are ready endpoints again. */
   | { readonly type: "pods-awaited"; readonly nodes: readonly NodeName[]; readonly pods: number }
   | { readonly type: "availability-warning"; readonly warning: AvailabilityWarning }
+  | EndpointEvent
   /** A worker failed. The other workers of its batch continue. */
   | {
       readonly type: "worker-failed";

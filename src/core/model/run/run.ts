@@ -122,6 +122,9 @@ type EntryBody =
   | { readonly type: "archived"; readonly step: string; readonly archive: Archive }
   /** Records the instances of a process before it is stopped. */
   | { readonly type: "bounce-begun"; readonly step: string; readonly instances: readonly string[] }
+  /** The node is about to leave the API's endpoints. `units` are stopped to move a virtual IP. */
+  | { readonly type: "endpoint-left"; readonly node: NodeName; readonly units: readonly string[] }
+  | { readonly type: "endpoint-joined"; readonly node: NodeName }
   | { readonly type: "effect"; readonly step: string; readonly sha256: string }
   | { readonly type: "proof"; readonly step: string; readonly sha256: string }
   /** The result of a step that waits for Ready nodes. */

@@ -19,6 +19,7 @@ import {
 import { assessQuorum, isReachable } from "../../checks/nodes/failure-evidence.ts";
 import { quorumSize, countVoters } from "../../checks/nodes/quorum.ts";
 import type { NodeName } from "../../model/address.ts";
+import type { ApiEndpoint, LoadBalancerSettings } from "../../model/cluster/api-endpoint.ts";
 import type { LiveFacts, LiveInventory, ProcessSlot } from "../../model/cluster/live.ts";
 import type { MemberReading, OutsideMember } from "../../model/cluster/quorum.ts";
 import type { BatchSize, MinReady } from "../../model/cluster/readiness.ts";
@@ -79,6 +80,11 @@ export interface ClusterPlanInput {
   /** The number or share of nodes that must be ready before controller-managers start. Null disables the wait. */
   readonly minReady?: MinReady | null;
   readonly batch?: BatchSize;
+  /** How clients reach the API. Absent unless there are several API servers, of which clients accept one. */
+  readonly endpoints?: readonly ApiEndpoint[] | undefined;
+  readonly loadBalancer?: LoadBalancerSettings | undefined;
+  /** True for a script or a runbook, which does not act on the endpoints. */
+  readonly isByHand?: boolean | undefined;
 }
 
 /** The timeout of an etcd health check. A restarted member needs time to reach its peers and for a leader election. */

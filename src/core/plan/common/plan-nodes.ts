@@ -14,6 +14,7 @@ import type { Refusal } from "../../model/plan/refusal.ts";
 import type { SignedInstall } from "../external-ca/match-signed-certificates.ts";
 import { buildForgetSteps } from "../external-ca/signed-plan.ts";
 import { refuseDamagedRestarts } from "../renew/damaged-restarts.ts";
+import { describeRouting, listStoppedServers, planRouting } from "./api-routing.ts";
 import {
   arrange,
   planWorkerBatches,
@@ -78,13 +79,14 @@ export function planNodePhases(facts: Facts, input: NodesPlanInput): NodesPlan {
   const known = findReadinessApis(facts, part.live, input.changed);
   const arranged = arrange({ facts, files, live, cluster: order, part, apis: known.apis });
   const phases = isPossible ? withPendingKeyRemoval(facts, arranged, { installs, part }) : [];
-  const cluster = { ...order, ...planWorkerBatches(part, phases) };
+  const cluster = { ...order, ...planWorkerBatches(part, phases), ...planRouting(part, phases) };
   return {
     cluster: part.isSingleNode ? null : cluster,
     phases,
     live: { ...joined(live, part), reads: [...joined(live, part).reads, ...readsOf(phases, known)] },
     notices: [
       ...noticesOf(cluster, part, phases),
+      ...describeRouting(part, listStoppedServers(part, phases)),
       ...readinessNotices(facts, { cluster, part }, phases),
       ...collectFromNodes(part, live, startNotices),
       ...collectFromNodes(part, live, budgetNotices),

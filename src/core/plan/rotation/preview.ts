@@ -6,6 +6,7 @@ import type {
   RotationStage,
   RotationStatus,
 } from "../../model/plan/key-rotation.ts";
+import type { EndpointNotice } from "../../model/plan/notice.ts";
 import type { Plan } from "../../model/plan/plan.ts";
 import { digestOf } from "../common/digest.ts";
 
@@ -23,6 +24,8 @@ export interface RotationPreview extends RestartPreview {
   /** The key files, as `NODE:PATH`, that get no new key because they do not hold the old one. */
   readonly skippedKeyFiles?: readonly string[];
   readonly notices?: RotationStatus["notices"];
+  /** The effect of the restarts of all these stages. */
+  readonly availability?: readonly EndpointNotice[];
   readonly isOutage: boolean;
 }
 

@@ -33,6 +33,7 @@ import {
 import { findDependentContainers } from "./dependents.ts";
 import { withRestoredManifests } from "./missing-manifests.ts";
 import { readPods } from "./static-pods.ts";
+import { listVipPods } from "./vip-pods.ts";
 
 /**
  * Describes the node's processes: the certificates that they load, their endpoints and their health checks. Derives this
@@ -56,10 +57,12 @@ export async function discoverLive(
     ...otherProcesses(inventory),
     ...(profile.dependents === "pods" ? await podsReading(discovery, inventory) : []),
   ];
+  const vipPods = listVipPods(view.node, discovery.others);
   return {
     node: view.node,
     processes,
     etcd: etcdSlot(discovery, inventory),
+    ...(vipPods.length > 0 && { vipPods }),
     apiClients: listApiClients(inventory),
     runtimeEndpoint: runtimeEndpointOf(kubelet),
     ...(hasKubelet(discovery, inventory) && { evictionThresholds: listEvictionThresholds(kubelet) }),

@@ -19,6 +19,8 @@ export function openApiServer(dial?: Dial): ApiServer {
       (await import("./leader-leases.ts")).readLeaderLeases({ ...request, dial }, signal),
     releaseLease: async (release, signal) =>
       (await import("./leader-leases.ts")).releaseLease({ ...release, dial }, signal),
+    transferLease: async (transfer) =>
+      (await import("./leader-leases.ts")).transferLease({ ...transfer, dial }),
     isRejectedByKubelet: async (request, signal) =>
       (await import("./node-reports.ts")).isRejectedByKubelet({ ...request, dial }, signal),
   };

@@ -2,13 +2,13 @@
 // seconds. The lock is a Lease (1.14 and later) or an annotation on an Endpoints object (client-go
 // tools/leaderelection/resourcelock).
 import type { Reason } from "../../../core/model/reason.ts";
-import type { LeaderLease, LeaseRelease, LeasesRequest } from "../../../engine/ports/live.ts";
+import type { LeaderLease, LeaseRelease, LeasesRequest, LeaseTransfer } from "../../../engine/ports/live.ts";
 import { getDeadlineMs } from "../../system/deadlines.ts";
 import { timeoutSignal } from "../../system/timeout-signal.ts";
 import type { WatchEvent } from "../client/client.ts";
 import type { NodeLogin } from "../client/node-access.ts";
 import { readEndpoints } from "../resources/endpoints.ts";
-import { leasesPath, parseLease, withoutHolder } from "../resources/leases.ts";
+import { leasesPath, parseLease, withHolder, withoutHolder } from "../resources/leases.ts";
 import { parsePodFields } from "../resources/pods.ts";
 import { ignoreNotFound, readAll } from "../resources/read-all.ts";
 import { awaitChanges, prepareWatch } from "./await-changes.ts";
@@ -16,7 +16,7 @@ import { describeProbeError, withProbe, type Probe } from "./probe.ts";
 
 const namespace = "kube-system";
 const annotation = "control-plane.alpha.kubernetes.io/leader";
-const releaseAttempts = 3;
+const updateAttempts = 3;
 
 /**
  * Returns the leader election Leases of the given components, or the reason why they could not be read. Implements
@@ -55,17 +55,34 @@ async function followLeaders(
  * Releases the leader lease of a stopped process. Implements `ApiServer.releaseLease`. Failed requests are retried, because the
  * API server may have just restarted.
  */
-export async function releaseLease(
-  release: LeaseRelease & NodeLogin,
+export function releaseLease(release: LeaseRelease & NodeLogin, signal?: AbortSignal): Promise<boolean> {
+  return tryUpdate(release, (probe) => clearHolder(probe, release), signal);
+}
+
+/** Implements `ApiServer.transferLease`. The update is repeated if the holder has renewed the Lease in the meantime. */
+export function transferLease({ lease, successors, ...login }: LeaseTransfer & NodeLogin): Promise<boolean> {
+  const path = `${leasesPath(encodeURIComponent(lease.namespace))}/${encodeURIComponent(lease.name)}`;
+  return tryUpdate(login, async ({ client, options }) => {
+    const found = await client.get(path, options);
+    const successor = successors.get(parseLease(found).spec.holderIdentity);
+    if (found === null || successor === undefined) return false;
+    await client.replace(path, withHolder(found, successor), options);
+    return true;
+  });
+}
+
+async function tryUpdate(
+  login: NodeLogin,
+  update: (probe: Probe) => Promise<boolean>,
   signal?: AbortSignal,
 ): Promise<boolean> {
   const deadline = AbortSignal.any([
     timeoutSignal(getDeadlineMs("apiOptional")),
     ...(signal ? [signal] : []),
   ]);
-  for (let attempt = 0; attempt < releaseAttempts && !deadline.aborted; attempt += 1) {
+  for (let attempt = 0; attempt < updateAttempts && !deadline.aborted; attempt += 1) {
     try {
-      return await withProbe(release, [deadline], (probe) => clearHolder(probe, release));
+      return await withProbe(login, [deadline], update);
     } catch {
       signal?.throwIfAborted();
     }

@@ -23,3 +23,9 @@ export function withoutHolder(lease: Json): Json {
   const { spec } = lease;
   return { ...lease, spec: { ...(isObject(spec) && spec), holderIdentity: "", leaseDurationSeconds: 1 } };
 }
+
+/** A candidate that finds its own identity in a Lease leads at once (client-go tools/leaderelection, `tryAcquireOrRenew`). */
+export function withHolder(lease: Json, holderIdentity: string): Json {
+  const { spec } = lease;
+  return { ...lease, spec: { ...(isObject(spec) && spec), holderIdentity } };
+}

@@ -14,6 +14,8 @@ import { noSuccessor } from "../../journal/derive-run.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
 import { poll } from "../../ports/poll.ts";
+import { cleanUpEndpoints, leaveEndpoints } from "../../run/endpoints/membership.ts";
+import { withHandover } from "../../run/endpoints/virtual-ip.ts";
 import {
   eventNode,
   checkSignal,
@@ -61,6 +63,7 @@ export const restartHandler: StepHandler<RestartStep> = {
   recover: restartAll,
   prepareUndo: prepareUndoRestarts,
   setUp: observeOutage,
+  cleanUp: cleanUpEndpoints,
 };
 
 /** Runs the restart steps, nodes in parallel. Nodes take turns instead if other replicas can keep serving during a restart. */
@@ -263,6 +266,8 @@ async function replace(
   const isUp = found.instances.some(({ state }) => state === "running");
   const needsQuorum = consumer === "etcd" && isUp;
   if (needsQuorum) await guardQuorum(context, step, node);
+  // The node has not left yet if the API server was expected to reload its files.
+  if (consumer === "kube-apiserver" && isUp && !step.isOutOfService) await leaveEndpoints(context, node);
   await lock.fence(node);
   context.memory.liveTouched = true;
   return whileDrained(context, { live, etcd: step }, async () => {
@@ -277,6 +282,7 @@ async function replace(
       instances: found.instances,
       help,
       expiredInstances,
+      aroundStop: withHandover(context, node, consumer),
     });
   });
 }

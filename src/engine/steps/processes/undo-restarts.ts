@@ -11,6 +11,8 @@ import { touchedNodes } from "../../journal/touched-nodes.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
 import { poll } from "../../ports/poll.ts";
+import { leaveEndpoints } from "../../run/endpoints/membership.ts";
+import { withHandover } from "../../run/endpoints/virtual-ip.ts";
 import {
   eventNode,
   checkSignal,
@@ -67,7 +69,12 @@ export async function prepareUndoRestarts(
   return {
     restored: [],
     leftAlone: [],
-    run: async () => {},
+    run: async () => {
+      // The kubelet stops an API server as soon as its manifest is restored.
+      for (const step of begun)
+        if (context.plan.nodes?.routing && step.when === "always" && (await keepsServing(context, step)))
+          await leaveEndpoints(context, nodeOf(context, step.id));
+    },
     afterRestore: async () => {
       // Restart the kubelet last: it may fail to start with expired certificates, and no static pod starts without it.
       const failures: RestartFailure[] = [];
@@ -79,7 +86,7 @@ export async function prepareUndoRestarts(
         if (reloaded.has(step) && (await reloadsPreviousFiles(context, step))) continue;
         const restart = (await keepsServing(context, step))
           ? restartApiServer(context, step, pending)
-          : tryRestart(context, step);
+          : tryRestart(context, step, withHandover(context, nodeOf(context, step.id), step.consumer));
         failures.push(...(await restart));
       }
       if (failures.length > 0) throw new AppError("rebounce-failed", { failures });
@@ -159,6 +166,7 @@ async function restartApiServer(
         pending.delete(etcd);
         failures.push(...(await tryRestart(context, etcd)));
       }));
+  await leaveEndpoints(context, nodeOf(context, step.id));
   const own = await tryRestart(context, step, aroundStop);
   failures.push(...own);
   if (failures.length === 0)

@@ -4,6 +4,7 @@ import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import type { SwapStep } from "../../../core/model/plan/plan.ts";
 import type { DrainStep } from "../../../core/model/plan/reconfiguration.ts";
 import { poll } from "../../ports/poll.ts";
+import { leaveEndpoints } from "../../run/endpoints/membership.ts";
 import {
   type RunContext,
   currentRunView,
@@ -99,6 +100,7 @@ async function stopBeforeRestore(context: RunContext, step: DrainStep): Promise<
   if (!swaps.some((one) => one.object === etcd.changedManifest && isBegun(context, one))) return;
   await settle(context, step);
   if (apiServer === undefined || (await checkHealth(context, apiServer))?.state === "bad") return;
+  await leaveEndpoints(context, node);
   await context.lock.fence(node);
   reportProcessState(context, apiServer, "stopping");
   await stopIfThere(livePortsForStep(context, step), apiServer.consumer, apiServer.graceSeconds);

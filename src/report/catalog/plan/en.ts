@@ -5,6 +5,7 @@ import type { IdentityGap, KeepReason, RenewReason } from "../../../core/model/p
 import type { Notice } from "../../../core/model/plan/notice.ts";
 import { flags } from "../../flags.ts";
 import { formatDate, formatDay, spanEn } from "../../time.ts";
+import { endpointNotices, endpointWords } from "../endpoints/en.ts";
 import { manual } from "../manual-steps/en.ts";
 import { wordRefusal } from "../message-parts.ts";
 import { correctionNotices, leftBehind, platformNotices } from "../notices/en.ts";
@@ -97,6 +98,7 @@ function caMissing({ authority, isThere }: { readonly authority: string; readonl
 const notices: MessagesOf<Notice> = {
   ...platformNotices,
   ...correctionNotices,
+  ...endpointNotices,
   "validity-capped": (n) =>
     `validity is shorter than requested, because CA ${n.authority} expires on ${formatDate(n.notAfter)}: ${n.slot}`,
   "outage-order": (n) =>
@@ -302,6 +304,7 @@ export const plan = {
     `Plan for cluster ${cluster}, ${nodes} (profile ${profile})`,
   span: (ms: number) => spanEn(ms),
   sansAdded: (sans: string) => `adds ${sans}`,
+  endpoints: endpointWords,
   noticesHeading: "Note:",
   refusalsHeading: "Refused:",
   wayOn: "->",

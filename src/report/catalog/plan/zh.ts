@@ -4,6 +4,7 @@ import { distinct } from "../../../core/model/distinct.ts";
 import type { IdentityGap } from "../../../core/model/plan/decision.ts";
 import { flags } from "../../flags.ts";
 import { formatDateIso as date, formatDayIso, spanZh } from "../../time.ts";
+import { endpointNotices, endpointWords } from "../endpoints/zh.ts";
 import { manual } from "../manual-steps/zh.ts";
 import { wordRefusal } from "../message-parts.ts";
 import { correctionNotices, leftBehind, platformNotices } from "../notices/zh.ts";
@@ -123,6 +124,7 @@ export const plan: typeof english = {
   notices: {
     ...platformNotices,
     ...correctionNotices,
+    ...endpointNotices,
     "validity-capped": (n) =>
       `以下证书将随 CA ${n.authority} 于 ${date(n.notAfter)} 到期，早于要求的有效期：${n.slot}`,
     "outage-order": (n) =>
@@ -271,6 +273,7 @@ export const plan: typeof english = {
   title: (cluster, nodes, profile) => `集群 ${cluster}（${nodes}）的计划，profile ${profile}`,
   span: (ms) => spanZh(ms),
   sansAdded: (sans) => `增加 ${sans}`,
+  endpoints: endpointWords,
   noticesHeading: "注意：",
   refusalsHeading: "已拒绝：",
   wayOn: "->",

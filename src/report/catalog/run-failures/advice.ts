@@ -79,6 +79,15 @@ export const runFailuresAdvice = {
       run("resume-with-fewer", tool(`resume ${flags.minReady} N`)),
       run("resume-without-waiting", tool(`resume ${flags.minReady} 0`)),
     ],
+    "endpoint-not-ready": ({ problem }, tool) => [
+      ...(problem === "command-failed"
+        ? [note("correct-backend-command")]
+        : [
+            problem === "not-moved" ? note("check-vip-standbys") : note("check-api-endpoint"),
+            note("resume-accepts-interruption"),
+          ]),
+      ...resumeOrRollBack(tool),
+    ],
     "workers-failed": ({ failures, resumedRun }, tool) => [
       ...failures
         .filter(({ code }) => code === "bounce-failed" || code === "nodes-not-ready")

@@ -2,6 +2,7 @@
 import type { ErrorParams } from "../../../core/model/errors.ts";
 import type { NodeFailureOutcome } from "../../../core/model/faults.ts";
 import { messageForCode } from "../../message-for-code.ts";
+import { endpointWords } from "../endpoints/en.ts";
 import { objectionsEn, silentEn } from "../phrases/en.ts";
 import type { TopicWords } from "../topic.ts";
 import type { Texts, Worded } from "../types.ts";
@@ -133,6 +134,19 @@ export const runFailuresWords = {
           "read the kubelet's log on each node that is not Ready. If such a worker has expired certificates and is not in the cluster file, add it and renew again after this run",
         "resume-with-fewer": "to resume the run with fewer Ready nodes",
         "resume-without-waiting": "to resume the run without waiting for nodes to become Ready",
+      },
+    },
+    "endpoint-not-ready": {
+      meaning: "The run stopped, because continuing could interrupt the API for its clients.",
+      message: endpointWords.problem,
+      actions: {
+        "check-vip-standbys":
+          "check that kube-vip or keepalived, and the API server, work on the other control-plane nodes",
+        "check-api-endpoint": "check the backends of the load balancer, or which node has the virtual IP",
+        "correct-backend-command":
+          "correct the command, or remove both commands; a resumed run reads the cluster file again",
+        "resume-accepts-interruption":
+          "a resumed run tries again, and then continues even if that interrupts the API",
       },
     },
     "workers-failed": {

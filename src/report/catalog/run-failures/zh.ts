@@ -2,6 +2,7 @@
 import type { ErrorParams } from "../../../core/model/errors.ts";
 import type { NodeFailureOutcome } from "../../../core/model/faults.ts";
 import { messageForCode } from "../../message-for-code.ts";
+import { endpointWords } from "../endpoints/zh.ts";
 import { objectionsZh, silentZh } from "../phrases/zh.ts";
 import type { Translation } from "../topic.ts";
 import type { Worded } from "../types.ts";
@@ -126,6 +127,16 @@ export const runFailuresWords: Translation<typeof englishWords> = {
           "请在每个未就绪的节点上查看 kubelet 日志。如果某个工作节点的证书已过期且不在集群文件中，请把它加入集群文件，并在本次运行结束后再次续期",
         "resume-with-fewer": "降低对 Ready 节点数的要求并继续运行",
         "resume-without-waiting": "不等待节点就绪，直接继续运行",
+      },
+    },
+    "endpoint-not-ready": {
+      meaning: "继续执行可能导致客户端无法访问 API，任务已停止。",
+      message: endpointWords.problem,
+      actions: {
+        "check-vip-standbys": "检查其他控制平面节点上的 kube-vip 或 keepalived 以及 API 服务器是否正常",
+        "check-api-endpoint": "检查负载均衡器的后端，或确认虚拟 IP 位于哪个节点",
+        "correct-backend-command": "修正该命令，或同时删除两条命令；继续任务时会重新读取集群文件",
+        "resume-accepts-interruption": "继续任务时会再试一次，之后即使会中断 API 也将继续执行",
       },
     },
     "workers-failed": {

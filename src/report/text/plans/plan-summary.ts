@@ -29,6 +29,9 @@ export function planSummaryLines(
   const restartSteps = filterRestartSteps(steps);
   const { plan: text } = messagesFor(lang);
   const { head } = text;
+  const interrupted = new Set(
+    plan.notices.flatMap((notice) => (notice.code === "api-interrupted" ? notice.nodes : [])),
+  );
   const advice = (notice: Notice): readonly string[] =>
     actionLines(adviseNotice(notice, plan.root, toolCommand(targetArgs)), lang);
   return [
@@ -45,6 +48,7 @@ export function planSummaryLines(
     head.restarts(restartedProcessNames(restartSteps, text), restartedByHand(plan), text.comma),
     ...order,
     head.takes(restartSteps.length, plan.nodes?.order === "outage"),
+    ...(interrupted.size === 0 ? [] : [text.endpoints.summary([...interrupted].join(text.comma))]),
     head.together(coordinationOf(plan)),
     head.undo(toolCommand(targetArgs)("rollback last"), replacesExpired(plan)),
   ];

@@ -25,6 +25,8 @@ import { prepareForDisplay } from "../../display-data.ts";
 import { safeText } from "../../escape.ts";
 import { findJoinHash } from "../../json/rotation-json.ts";
 import type { Language } from "../../language.ts";
+import { messageForCode } from "../../message-for-code.ts";
+import { messagesFor } from "../../messages.ts";
 import type { Tool } from "../../tool-command.ts";
 import { formatTable } from "../table.ts";
 import { rotationNoticeLines } from "./rotation-notices.ts";
@@ -78,6 +80,9 @@ export function previewLines(preview: RotationPreview, lang: Language): readonly
     ...(removesTrust ? [words.distrustWarning] : []),
     ...rotationNoticeLines(preview.notices, lang, { finishes: stages.includes("close") }),
     ...revocationWarnings(record, lang),
+    ...(preview.availability ?? []).map((notice) =>
+      messageForCode(prepareForDisplay(notice, lang), messagesFor(lang).plan.notices),
+    ),
   ];
   return [
     words.title(listKeys(record)),

@@ -8,7 +8,7 @@ import { withoutStore } from "../../file-address.ts";
 import type { Language } from "../../language.ts";
 import { messagesFor, type Messages } from "../../messages.ts";
 import { reasonText } from "../../reason-text.ts";
-import { availabilityLine } from "../plans/availability-text.ts";
+import { availabilityLine, endpointLine } from "../plans/availability-text.ts";
 import { stageEventLine } from "../plans/stage-text.ts";
 import { phaseName } from "./phase-name.ts";
 import { repairEventLine } from "./repair-progress.ts";
@@ -149,6 +149,8 @@ function linesOf(
     case "pods-awaited":
     case "availability-warning":
       return labelled("restart", availabilityLine(event, lang));
+    case "endpoint":
+      return labelled("roll", endpointLine(event, lang));
     case "worker-failed":
       return labelled(
         "workers",
@@ -248,6 +250,7 @@ function after(state: State, event: RunEvent): State {
     case "gate-passed":
     case "pods-awaited":
     case "availability-warning":
+    case "endpoint":
     case "worker-failed":
     case "leader-moved":
     case "run-adopted":

@@ -236,6 +236,8 @@ function eventText(body: JournalEntry["body"], { event, states }: Words, lang: L
     case "snapshot":
     case "archived":
     case "bounce-begun":
+    case "endpoint-left":
+    case "endpoint-joined":
     case "undo-intent":
     case "undone":
       return null;

@@ -128,6 +128,7 @@ function isSummary({ phase }: ProgressLine, event: RunEvent, { label }: Section)
 /** Checks whether an event is part of normal progress, and therefore has no line of its own. */
 function isRoutine(event: RunEvent): boolean {
   if (event.type === "process") return event.state !== "unblocked" && event.isUnverified !== true;
+  if (event.type === "endpoint") return event.state === "verified";
   if (event.type === "object-updated") return event.reason === null;
   if (event.type === "workload") return event.state !== "not-ready";
   return [

@@ -57,6 +57,7 @@ export function reduceStatusLine(state: StatusLineState, event: RunEvent): Statu
     case "nodes-ready":
     case "pods-awaited":
     case "availability-warning":
+    case "endpoint":
     case "worker-failed":
     case "leader-moved":
     case "copies-missed":

@@ -22,6 +22,7 @@ etcd_client() {
 run_load() {
   local host servers=()
   for host in $CONTROL; do servers+=("$host=$(host_address "$host")"); done
+  [ ! -f "$WORK/endpoint" ] || export HA_ENDPOINT=$GATEWAY
   exec_tool load "$WORK/kubeconfig" "$1" "$(stored m1 etcd/healthcheck-client.crt)" "$(stored m1 etcd/healthcheck-client.key)" "${servers[@]}"
 }
 

@@ -9,6 +9,8 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"os"
+	"regexp"
 	"syscall"
 	"time"
 )
@@ -33,6 +35,19 @@ func watchAPIServer(host, address string) {
 	for {
 		await("ready", "/readyz", func(err error) bool { return err == nil })
 		await("stopped", "/version", func(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) })
+	}
+}
+
+// watchAddress prints "moved" when the ARP table has another host for a virtual IP.
+func watchAddress(address string) {
+	entry := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(address) + ` +0x1 +0x2 +(\S+)`)
+	for last := ""; ; time.Sleep(interval / 4) {
+		if match := entry.FindSubmatch(must(os.ReadFile("/proc/net/arp"))); match != nil && string(match[1]) != last {
+			if last != "" {
+				printJSON(object{"type": "moved", "at": time.Now().UnixMilli()})
+			}
+			last = string(match[1])
+		}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -24,12 +25,17 @@ func load(ctx context.Context, kubeconfig string, duration time.Duration, etcdCe
 		go watchAPIServer(host, address)
 		go watchEtcdTerm(address, etcdCert, etcdKey)
 	}
+	server := ""
+	if address := os.Getenv("HA_ENDPOINT"); address != "" {
+		server = "https://" + address + ":6443"
+		go watchAddress(address)
+	}
 	var writers sync.WaitGroup
 	for name, keep := range map[string]bool{"kept-connection": true, "new-connections": false} {
 		writers.Add(1)
 		go func(name string, keep bool) {
 			defer writers.Done()
-			client := &apiClient{kubeconfig: kubeconfig, keepConnection: keep, timeout: 5 * time.Second}
+			client := &apiClient{kubeconfig: kubeconfig, address: server, keepConnection: keep, timeout: 5 * time.Second}
 			for ; ctx.Err() == nil; time.Sleep(interval) {
 				printJSON(createObject(client, name))
 			}

@@ -8,6 +8,7 @@
 //	ha-tool monitor DIR ENDPOINTS    run an etcd client with the certificates in DIR
 //	ha-tool webhook DIR [-reload]    run webhooks and an aggregated API with DIR/tls.crt and DIR/tls.key
 //	ha-tool member GROUP [FLAG...]   run a replica of a production workload
+//	ha-tool vip                      hold a virtual IP as kube-vip does, with its environment variables
 //	ha-tool operator                 create a pod for each Volume object
 //	ha-tool traffic URL SERVER NAME  request the URL and resolve the name, and print the results
 //	ha-tool resolve NAME             print the addresses of the name
@@ -70,6 +71,8 @@ func main() {
 		idle(ctx)
 	case "member":
 		runMember(ctx, args)
+	case "vip":
+		holdVIP(ctx, os.Getenv("address"))
 	case "operator":
 		go runOperator()
 		idle(ctx)
