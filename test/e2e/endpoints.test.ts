@@ -65,7 +65,7 @@ describe("the API", needs("cluster", "keepalived", "nginx-stream"), () => {
 
         const load = await cluster.underLoad(async () => (out = await perennial(cluster, renewCa)));
 
-        expectAvailable(load, limits);
+        expectAvailable(load, { ...limits, reachesStartingServers: kind === "nginx" });
         expect(load.stops).toHaveLength(3);
         expect(out.replaceAll(/\s+/g, " ")).toContain(descriptions[kind]);
         expect(out.match(/works after the restart/g)).toHaveLength(3);
@@ -80,7 +80,7 @@ describe("the API", needs("cluster", "keepalived", "nginx-stream"), () => {
         perennial(cluster, "rotate all --finish --restart-workloads --yes"),
       );
 
-      expectAvailable(load, limits);
+      expectAvailable(load, { ...limits, reachesStartingServers: kind === "nginx" });
       await cluster.prove({ rolled: [] });
     });
   }

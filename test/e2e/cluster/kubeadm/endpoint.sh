@@ -13,7 +13,7 @@ endpoint() {
   "add_${1/-/_}"
   wait_for "$1 leads to the API" 90 endpoint_responds
   # Their connections to the previous holder of the address would hang.
-  in_parallel "$NODES" on "ss -tnK dst $GATEWAY >/dev/null; ip neigh flush $GATEWAY"
+  in_parallel "$NODES" on "ss -tnK dst $GATEWAY:6443 >/dev/null; ip neigh flush $GATEWAY"
   wait_for "the cluster is healthy" 120 cluster_is_healthy
   mark
 }
