@@ -109,8 +109,8 @@ describe("usage", () => {
 
   it("every option that a message names exists", async () => {
     const helps = await Promise.all(
-      ["plan", "renew", "apply", "check", "job", "rotate", "rollback"].map(
-        async (name) => (await runCli([name, "--help-all"], { now })).out,
+      ["plan", "renew", "apply", "check", "job", "rotate", "rollback", "runs prune"].map(
+        async (name) => (await runCli([...name.split(" "), "--help-all"], { now })).out,
       ),
     );
     for (const flag of Object.values(flags)) expect(helps.join("").split(/\s/)).toContain(flag);

@@ -42,12 +42,12 @@ export class MemoryEndpoint {
     const { masters } = this.many;
     const usage = { endpoint: { ...local, host: address }, clients: masters.slice(0, 2) };
     const { kind } = this;
-    const process = {
+    const runBy = {
       consumer: kind,
       manifest: null,
       ...(kind === "keepalived" && { unit: "keepalived.service" }),
     };
-    const vip = { ...usage, address, agents: masters.map((node) => ({ node, hostName: node, process })) };
+    const vip = { ...usage, address, agents: masters.map((node) => ({ node, hostName: node, runBy })) };
     const endpoints: Record<MemoryEndpointKind, ApiEndpoint> = {
       "kube-vip": { ...vip, kind: "kube-vip", lease: { namespace: "kube-system", name: "lock" } },
       keepalived: { ...vip, kind: "keepalived", preempts: true, advertSeconds: 1 },

@@ -20,6 +20,7 @@ export function hasEndpointToProtect(nodes: readonly NodeSnapshot[]): boolean {
 /** A worker is queried only if it has to resolve a name. @throws the node's errors */
 export async function readEndpointNode({
   name,
+  place,
   facts,
   live,
 }: NodeSnapshot): Promise<EndpointNode | undefined> {
@@ -28,5 +29,6 @@ export async function readEndpointNode({
   const [uses, backend] = [listUsedEndpoints(facts, inventory), findApiBackend(inventory)];
   const names = uses.map(({ host }) => host).filter(isDnsName);
   const network = backend || names.length > 0 ? await live.port.addresses.readFacts(names) : noFacts;
-  return { ...network, node: name, uses, backend, pods: inventory.vipPods ?? [] };
+  const sshHost = place.node?.reach.kind === "ssh" ? place.node.reach.host : null;
+  return { ...network, node: name, sshHost, uses, backend, pods: inventory.vipPods ?? [] };
 }

@@ -16,6 +16,8 @@ import type { Facts } from "../facts.ts";
 
 export interface EndpointNode extends EndpointFacts {
   readonly node: NodeName;
+  /** The host that Perennial logs in to; null without SSH. */
+  readonly sshHost: string | null;
   /** The result of {@link listUsedEndpoints}. */
   readonly uses: readonly Endpoint[];
   readonly backend: ApiBackend | undefined;
@@ -81,7 +83,10 @@ function classify(
   if (servers.some(({ held }) => held.length === 0)) return { ...usage, kind: "unknown" };
   for (const one of addresses) {
     const virtual = asKubeVip(usage, one, servers) ?? asKeepalived(usage, one, servers);
-    if (virtual) return virtual;
+    if (virtual === null) continue;
+    // Moving the address would cut the connection, and lead the next one to another node.
+    const logins = servers.filter(({ sshHost }) => sshHost === one || sshHost === endpoint.host);
+    return logins.length > 0 ? asFixed(usage, logins, "used-for-ssh") : virtual;
   }
   const [holder, ...others] = servers.filter((server) =>
     addresses.some((one) => server.held.includes(one) && listensOn(server, one, endpoint)),
@@ -114,7 +119,7 @@ function asKubeVip(usage: Usage, address: string, servers: readonly EndpointNode
   if (found[0] === undefined) return null;
   if (found.length === 1) return asFixed(usage, found, "no-standby");
   if (found[0].pod.lease === null) return asFixed(usage, found, "routed");
-  const agents = found.map(({ node, hostName, pod }) => ({ node, hostName, process: pod.process }));
+  const agents = found.map(({ node, hostName, pod }) => ({ node, hostName, runBy: pod.runBy }));
   return { ...usage, kind: "kube-vip", address, agents, lease: found[0].pod.lease };
 }
 
@@ -144,9 +149,9 @@ function findKeepalivedAgent(
   { unit, preempts }: VrrpInstance,
 ): VipAgent | null {
   if (unit !== null)
-    return { node, hostName, process: { consumer: unit.replace(/\.service$/, ""), manifest: null, unit } };
+    return { node, hostName, runBy: { consumer: unit.replace(/\.service$/, ""), manifest: null, unit } };
   const [pod, ...others] = pods.filter(({ kind }) => kind === "keepalived");
-  return pod && others.length === 0 && !preempts ? { node, hostName, process: pod.process } : null;
+  return pod && others.length === 0 && !preempts ? { node, hostName, runBy: pod.runBy } : null;
 }
 
 function asFixed(usage: Usage, servers: readonly EndpointNode[], because: InterruptionCause): ApiEndpoint {

@@ -26,7 +26,7 @@ export interface EndpointFacts {
 export interface VipAgent {
   readonly node: NodeName;
   readonly hostName: string;
-  readonly process: VipProcess;
+  readonly runBy: VipProcess;
 }
 
 interface EndpointOfNodes {
@@ -50,6 +50,7 @@ export type InterruptionCause =
   | "node-address"
   | "no-standby"
   | "routed"
+  | "used-for-ssh"
   | "keepalived-uncontrolled"
   | "manual-run";
 

@@ -141,7 +141,7 @@ export interface LeaseName {
 }
 
 /** A static pod that can hold a virtual IP. */
-export type VipPod = { readonly process: VipProcess } &
+export type VipPod = { readonly runBy: VipProcess } &
   /** `lease` is null if kube-vip announces routes instead of electing one holder. */
   (
     | { readonly kind: "kube-vip"; readonly endpoint: Endpoint; readonly lease: LeaseName | null }

@@ -29,7 +29,7 @@ export function planRouting(
   if (endpoints === undefined) return {};
   const agents = endpoints
     .filter(isVirtualIp)
-    .flatMap((one) => one.agents.map(({ process }) => process.consumer));
+    .flatMap((one) => one.agents.map(({ runBy }) => runBy.consumer));
   const consumers = new Set(["kube-apiserver", ...agents]);
   if (!listRolledSteps(phases).some(({ step }) => step.kind === "bounce" && consumers.has(step.consumer)))
     return {};

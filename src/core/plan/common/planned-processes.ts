@@ -32,8 +32,8 @@ function listVipProcesses({ nodes }: Plan, node: NodeName): readonly ProcessSlot
   return (nodes?.routing?.endpoints ?? [])
     .filter(isVirtualIp)
     .flatMap(({ agents }) => agents.filter((agent) => agent.node === node))
-    .map(({ process }) => ({
-      ...process,
+    .map(({ runBy }) => ({
+      ...runBy,
       node,
       version: null,
       reads: [],

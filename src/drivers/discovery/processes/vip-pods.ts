@@ -9,20 +9,20 @@ export function listVipPods(node: NodeName, pods: readonly ProcessDefinition[]):
   return pods.flatMap(({ pod, manifest }) =>
     pod.containers.flatMap((container): readonly VipPod[] => {
       const { name, image } = container;
-      const process = {
+      const runBy = {
         consumer: pod.name,
         manifest,
         container: name,
         pod: `${pod.name}-${node}`.toLowerCase(),
       };
-      if (`${name} ${image}`.includes("kube-vip")) return describeKubeVip(container, process);
-      return `${name} ${image}`.includes("keepalived") ? [{ kind: "keepalived", process }] : [];
+      if (`${name} ${image}`.includes("kube-vip")) return describeKubeVip(container, runBy);
+      return `${name} ${image}`.includes("keepalived") ? [{ kind: "keepalived", runBy }] : [];
     }),
   );
 }
 
 /** The variables and their defaults are those of kube-vip's pkg/kubevip/config_envvar.go. */
-function describeKubeVip({ environment }: StaticContainer, process: VipProcess): readonly VipPod[] {
+function describeKubeVip({ environment }: StaticContainer, runBy: VipProcess): readonly VipPod[] {
   const get = (name: string, fallback = ""): string => environment?.get(name) || fallback;
   const isOn = (name: string): boolean => /^(?:1|t|true)$/i.test(get(name));
   if (!isOn("cp_enable") && !isOn("vip_leaderelection")) return [];
@@ -34,5 +34,5 @@ function describeKubeVip({ environment }: StaticContainer, process: VipProcess):
     .flatMap(
       (host) => tryParseEndpoint(hostPort({ host: host.trim(), port: Number(get("port", "6443")) })) ?? [],
     )
-    .map((endpoint) => ({ kind: "kube-vip", process, endpoint, lease }));
+    .map((endpoint) => ({ kind: "kube-vip", runBy, endpoint, lease }));
 }

@@ -40,8 +40,7 @@ export async function leaveEndpoints(context: RunContext, node: NodeName): Promi
   const vips = listVirtualIps(context, node);
   const units: string[] = [];
   for (const own of vips)
-    if (own.agent.process.unit !== undefined && (await isHeld(context, own)))
-      units.push(own.agent.process.unit);
+    if (own.agent.runBy.unit !== undefined && (await isHeld(context, own))) units.push(own.agent.runBy.unit);
   checkSignal(context);
   await journal.append({ type: "endpoint-left", node, units });
   // Another machine that takes the run over must know what to restore.
@@ -138,7 +137,7 @@ async function awaitHealthy(context: RunContext, node: NodeName): Promise<boolea
 /** Returns false if the operator's command has failed in a rollback. */
 async function restore(context: RunContext, node: NodeName, units: readonly string[]): Promise<boolean> {
   for (const own of listVirtualIps(context, node)) {
-    if (!units.includes(own.agent.process.unit ?? "")) continue;
+    if (!units.includes(own.agent.runBy.unit ?? "")) continue;
     await context.lock.fence(node);
     await restartKeepalived(context, own);
   }

@@ -40,7 +40,7 @@ export async function isHeld(context: RunContext, { vip, agent }: VipOnNode): Pr
 /** For the pod of kube-vip or keepalived, returns a wrapper of its stop that hands the address over. */
 export function withHandover(context: RunContext, node: NodeName, consumer: string): AroundStop | undefined {
   const own = listVirtualIps(context, node).find(
-    ({ agent: { process } }) => process.consumer === consumer && process.unit === undefined,
+    ({ agent: { runBy } }) => runBy.consumer === consumer && runBy.unit === undefined,
   );
   return own && (async (stop) => ((await moveAway(context, own, stop)) ? undefined : stop()));
 }
@@ -90,14 +90,11 @@ export async function restartKeepalived(context: RunContext, { vip, agent }: Vip
   });
 }
 
-function stopAgent(context: RunContext, { node, process }: VipAgent): Promise<void> {
-  return stopIfThere(livePortsForNode(context, node), process.consumer, processSeconds);
+function stopAgent(context: RunContext, { node, runBy }: VipAgent): Promise<void> {
+  return stopIfThere(livePortsForNode(context, node), runBy.consumer, processSeconds);
 }
 
-async function startAgent(
-  context: RunContext,
-  { node, process: { consumer, unit } }: VipAgent,
-): Promise<void> {
+async function startAgent(context: RunContext, { node, runBy: { consumer, unit } }: VipAgent): Promise<void> {
   const { processes } = livePortsForNode(context, node);
   if (
     unit !== undefined &&
@@ -128,9 +125,8 @@ async function listStandbys(context: RunContext, { vip, agent }: VipOnNode): Pro
   const others = vip.agents.filter((one) => one !== agent).toReversed();
   const usable = await Promise.all(
     others.map(
-      async ({ node, process }) =>
-        (await readApiHealth(context, node)) === "good" &&
-        !(await isStopped(context, node, process.consumer)),
+      async ({ node, runBy }) =>
+        (await readApiHealth(context, node)) === "good" && !(await isStopped(context, node, runBy.consumer)),
     ),
   );
   const isRollback = currentRunView(context).rollback !== null;

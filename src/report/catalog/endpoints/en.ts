@@ -4,12 +4,14 @@ import type { EndpointNotice } from "../../../core/model/plan/notice.ts";
 import type { MessagesOf, Worded } from "../types.ts";
 
 const causes: Readonly<Record<InterruptionCause, string>> = {
-  "single-server": "this plan has no other API server that could take over the node's clients",
+  "single-server": "this plan has no other API server, and moves no virtual IP",
   "node-address":
     "the address is on that node, and neither a kube-vip static pod nor keepalived was found for it; a load balancer or a virtual IP avoids this",
   "no-standby":
     "no other control-plane node stands by for this virtual IP; check kube-vip or keepalived there",
   routed: "kube-vip announces this address as a route, which Perennial cannot withdraw",
+  "used-for-ssh":
+    "the cluster file reaches that node through the virtual IP, so it cannot be moved; use the node's own address there",
   "keepalived-uncontrolled":
     "only keepalived's own health check can move this virtual IP; Perennial moves it if keepalived is a systemd unit, or a static pod with nopreempt",
   "manual-run": "a script or runbook does not move the virtual IP; move it before each restart",
@@ -32,7 +34,7 @@ export const endpointNotices: MessagesOf<EndpointNotice> = {
       unknown: `failed to find out where the API endpoint ${endpoint} leads, so it may be unavailable while an API server restarts; check that the nodes resolve it and have the ip command`,
     })[kind],
   "api-interrupted": ({ endpoint, nodes, because }) =>
-    `the API${endpoint === null ? "" : ` at ${endpoint}`} is unavailable while kube-apiserver restarts on ${nodes.join(", ")}: ${causes[because]}`,
+    `the API${endpoint === null ? " of this node" : ` at ${endpoint}`} is unavailable while kube-apiserver restarts on ${nodes.join(", ")}: ${causes[because]}`,
   "load-balancer-settings": ({ pauseSeconds, commands, isByHand }) =>
     `for each API server restart, ${isByHand ? "you must" : "Perennial will"} ${[
       ...(commands ? [`run \`${commands.remove}\` before it and \`${commands.add}\` after it`] : []),

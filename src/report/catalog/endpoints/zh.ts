@@ -3,11 +3,12 @@ import type { InterruptionCause } from "../../../core/model/cluster/api-endpoint
 import type { endpointNotices as englishNotices, endpointWords as englishWords } from "./en.ts";
 
 const causes: Readonly<Record<InterruptionCause, string>> = {
-  "single-server": "本计划中没有其他 API 服务器可以接管该节点的客户端",
+  "single-server": "本计划不包含其他 API 服务器，也不会迁移虚拟 IP",
   "node-address":
     "该地址位于此节点，且未发现管理它的 kube-vip 静态 Pod 或 keepalived；使用负载均衡器或虚拟 IP 可避免中断",
   "no-standby": "没有其他控制平面节点可接管此虚拟 IP；请检查这些节点上的 kube-vip 或 keepalived",
   routed: "kube-vip 以路由方式通告该地址，Perennial 无法撤回该路由",
+  "used-for-ssh": "集群文件通过该虚拟 IP 连接此节点，因此不能迁移它；请改用节点自己的地址",
   "keepalived-uncontrolled":
     "此虚拟 IP 只能由 keepalived 自身的健康检查触发切换；keepalived 以 systemd 单元运行，或以配置了 nopreempt 的静态 Pod 运行时，Perennial 才能迁移它",
   "manual-run": "脚本和操作手册不会迁移虚拟 IP；请在每次重启前自行迁移",
@@ -29,7 +30,7 @@ export const endpointNotices: typeof englishNotices = {
       unknown: `无法确定 API 端点 ${endpoint} 指向何处，API 服务器重启期间它可能不可用；请确认节点能解析该名称，并已安装 ip 命令`,
     })[kind],
   "api-interrupted": ({ endpoint, nodes, because }) =>
-    `${nodes.join("、")} 上的 kube-apiserver 重启期间，API ${endpoint === null ? "" : `端点 ${endpoint} `}不可用：${causes[because]}`,
+    `${nodes.join("、")} 上的 kube-apiserver 重启期间，${endpoint === null ? "该节点的 API" : `API 端点 ${endpoint}`} 不可用：${causes[because]}`,
   "load-balancer-settings": ({ pauseSeconds, commands, isByHand }) =>
     `每次重启 API 服务器时，${isByHand ? "请自行" : "Perennial 将"}${[
       ...(commands ? [`在重启前执行 \`${commands.remove}\`，重启后执行 \`${commands.add}\``] : []),

@@ -6,14 +6,14 @@ import type { VipPod } from "../../../../src/core/model/cluster/live.ts";
 
 const vip = "192.0.2.10";
 const at = (text: string) => tryParseEndpoint(text)!;
-const process = { consumer: "agent", manifest: "/agent.yaml" };
+const runBy = { consumer: "agent", manifest: "/agent.yaml" };
 const kubeVip = {
   kind: "kube-vip",
-  process,
+  runBy,
   endpoint: at(vip),
   lease: { namespace: "a", name: "b" },
 } as const;
-const keepalivedPod: VipPod = { kind: "keepalived", process };
+const keepalivedPod: VipPod = { kind: "keepalived", runBy };
 const vrrp = { addresses: [vip], preempts: true, advertSeconds: 1, unit: "keepalived.service" };
 
 type Change = (node: EndpointNode) => Partial<EndpointNode>;
@@ -23,6 +23,7 @@ function classify(server: string, change: Change): readonly string[] {
   const nodes = ["m1", "m2", "w1"].map((node, index): EndpointNode => ({
     node,
     hostName: node,
+    sshHost: node,
     held: [`192.0.2.${index + 1}`],
     resolved: new Map(),
     vrrp: [],
@@ -72,6 +73,12 @@ describe("classifyEndpoints", () => {
     ["kube-vip with BGP", vip, () => ({ pods: [{ ...kubeVip, lease: null }] }), "routed on m1,m2"],
     ["an address that another program holds", vip, onM1({ held: [vip] }), "node-address on m1"],
     ["keepalived", vip, () => ({ vrrp: [vrrp] }), "keepalived for m1,m2"],
+    [
+      "a virtual IP that Perennial logs in to",
+      vip,
+      ({ node }) => ({ vrrp: [vrrp], sshHost: node === "m2" ? vip : node }),
+      "used-for-ssh on m2",
+    ],
     ["keepalived on one node", vip, onM1({ vrrp: [vrrp] }), "no-standby on m1"],
     ["keepalived for another address", "192.0.2.1", () => ({ vrrp: [vrrp] }), "node-address on m1"],
     [
