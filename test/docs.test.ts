@@ -183,7 +183,7 @@ const optionPattern = /(?<![\w-])--[a-z][a-z\d-]+/g;
 /** Options in what is said of this tool; those of other programs are theirs. */
 function optionsIn(text: string): readonly string[] {
   const foreign =
-    /`(?:kubeadm |kube-apiserver |crictl |ETCDCTL_API=3 |etcdctl |openssl |npm |--(?:tls|etcd|kubeconfig|advertise|service|initial|listen|requestheader|kubelet|config))[^`]*`/g;
+    /`(?:kubeadm |kube-apiserver |crictl |ETCDCTL_API=3 |etcdctl |\$RESTORE |openssl |npm |--(?:tls|etcd|kubeconfig|advertise|service|initial|listen|requestheader|kubelet|config))[^`]*`/g;
   return [...new Set(text.replace(foreign, "").match(optionPattern))];
 }
 
@@ -317,6 +317,11 @@ describe("the documents", () => {
       expect(shape(chinese)).toEqual(shape(english));
     },
   );
+
+  it("have the tested commands in the Chinese guide to restoring etcd", () => {
+    const page = "docs/guides/restore-etcd.md";
+    expect(read(chinesePage(page)).match(/^ {4}.*/gm)).toEqual(read(page).match(/^ {4}.*/gm));
+  });
 
   it("have no Chinese page without an English one", () => {
     const expected = new Set(userPages.map(chinesePage));

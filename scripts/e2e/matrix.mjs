@@ -42,6 +42,7 @@ export const scenarios = /** @type {const} */ ({
   recovery: ["1.34", "1.29", "1.20"],
   maintenance: ["1.34", "1.29", "1.20"],
   availability: ["1.34"],
+  "restore-etcd": ["1.34"],
   rotate: ["1.34", "1.20"],
   "rotate-faults": ["1.34"],
   endpoints: ["1.34"],

@@ -6,6 +6,7 @@ export const features = {
   renew: { page: "guides/renew.md", en: "Renew before expiry", zh: "在过期前续期" },
   renewCa: { page: "guides/renew-ca.md", en: "Renew a CA", zh: "续期 CA" },
   resume: { page: "guides/resume-and-roll-back.md", en: "Resume or roll back", zh: "继续或回滚" },
+  restore: { page: "guides/restore-etcd.md", en: "Restore etcd", zh: "恢复 etcd" },
   check: { page: "guides/check.md", en: "Check, verify and diagnose", zh: "检查、验证与诊断" },
   rotate: { page: "guides/rotate.md", en: "Rotate keys", zh: "轮换密钥" },
   copies: {
@@ -63,6 +64,7 @@ export const coverage: Readonly<Record<Scenario, Coverage | null>> = {
     [/healthy|reported as down/, "check"],
     [/no profile lists/, "copies"],
   ],
+  "restore-etcd": ["restore"],
   guides: [
     "check",
     [/webhook/, "webhooks"],
