@@ -188,7 +188,8 @@ describe("the runbook", () => {
       programs.syncs();
       const output = sh(commandsIn(renderRunbook(plan, { lang: "en" })));
       expect(output).not.toContain("STOP");
-      expect(programs.syncs()).toBe(allSteps(plan).filter(({ kind }) => kind === "swap").length);
+      // One before and one after each rename, and two for the lock.
+      expect(programs.syncs()).toBe(2 * allSteps(plan).filter(({ kind }) => kind === "swap").length + 2);
       expect(output.match(/extensions ok/g)?.length).toBe(
         plan.decisions.filter(({ action }) => action === "renew").length,
       );

@@ -98,6 +98,8 @@ stage() {
     gid=${gid:-${ids%% *}}
   fi
   put "$temporary"
+  # A resumed run needs the file's name too, which fsync(2) of the file does not guarantee.
+  err=$(sync . 2>&1) || drop failed sync-directory "$err"
   answer staged "$at"
 }
 
@@ -256,7 +258,9 @@ adopt() {
 
 discard() {
   hold
-  [ "$state" != found ] || forget "$temporary"
+  [ "$state" = found ] || answer discarded
+  forget "$temporary"
+  sync_folder .
   answer discarded
 }
 

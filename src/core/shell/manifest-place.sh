@@ -53,7 +53,9 @@ restore() {
   read_status
   if ! exists "$held" || at_work; then echo nothing
   elif ! exists "$manifest"; then
-    if mv "$held" "$manifest" 2>/dev/null; then echo restored
+    if mv "$held" "$manifest" 2>/dev/null; then
+      sync "$folder"
+      echo restored
     elif exists "$held"; then echo failed
     else echo nothing; fi
   elif cmp -s "$held" "$manifest"; then rm -f "$held" && echo restored

@@ -24,7 +24,9 @@ put_back() {
   exists "$held" || return 0
   if ! exists "$manifest"; then
     # Another process may be moving it back at the same time, which also counts as success.
-    mv "$held" "$manifest" || ! exists "$held"
+    mv "$held" "$manifest" || ! exists "$held" || return 1
+    # Otherwise a power failure can remove the manifest again, after the journal has recorded the restart.
+    sync "${manifest%/*}" || :
   elif cmp -s "$held" "$manifest"; then
     rm -f "$held"
   else

@@ -158,6 +158,7 @@ write_record() {
   chmod 700 "$record.new"
   sync "$record.new"
   mv -f "$record.new" "$record" || fail "$record"
+  sync "${record%/*}" "${record%/*/*}"
   echo remembered
 }
 

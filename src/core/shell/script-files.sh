@@ -55,7 +55,7 @@ swap() {
   [ "$digest" != "$new" ] || ! is_file "$real" "$new" "$new_mode $ids" || return 0
   [ "$digest" = "$sha" ] || { stop "$t_changed $path"; return 1; }
   fence || return 1
-  [ -f "$temporary" ] && sha "$temporary" && [ "$digest" = "$new" ] || put_beside "$1" || return 1
+  [ -f "$temporary" ] && sha "$temporary" && [ "$digest" = "$new" ] || { put_beside "$1" && sync && fence; } || return 1
   mv -f "$temporary" "$real" && sha "$real" && [ "$digest" = "$new" ]
 }
 
@@ -72,11 +72,12 @@ may_undo() {
   differs "$path" sha256 "$sha" "$now"
 }
 
+# The copy is synced before the rename, or a power failure could leave the target empty.
 put_back() {
   object "$1"
   drop "$temporary"
   is_file "$real" "$sha" "$old_mode $ids" && return 0
-  fence && beside "$W/before-$1" && mv -f "$temporary" "$real" && is_file "$real" "$sha" "$old_mode $ids"
+  fence && beside "$W/before-$1" && sync && fence && mv -f "$temporary" "$real" && is_file "$real" "$sha" "$old_mode $ids"
 }
 
 # Removes the working files and the temporary files next to the targets, because they may contain private keys.

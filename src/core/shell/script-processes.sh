@@ -31,7 +31,7 @@ restore_manifests() {
   for held in "$ROOT"/etc/kubernetes/manifests/.perennial-held-*.yaml; do
     [ -f "$held" ] || continue
     manifest=${held%/*}/${held##*/.perennial-held-}
-    exists "$manifest" || mv "$held" "$manifest"
+    exists "$manifest" || { mv "$held" "$manifest" && sync; }
   done
 }
 

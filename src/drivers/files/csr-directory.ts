@@ -8,7 +8,7 @@ import { foreignText } from "../../core/model/reason.ts";
 import { parsePem } from "../../core/pki/pem.ts";
 import { isRequestLabel } from "../../core/plan/external-ca/parse-pending.ts";
 import { errnoOf } from "../system/errno.ts";
-import { createOperatorDirectory, createOperatorFile } from "./operator-files.ts";
+import { createOperatorDirectory, createOperatorFile, syncOperatorDirectory } from "./operator-files.ts";
 
 /** An existing file that is larger than this is not a CSR. */
 const limitBytes = 64 * 1024;
@@ -42,6 +42,7 @@ function writeSibling(directory: string, path: string, pem: Uint8Array): void {
   const temporary = join(directory, `.perennial-${process.pid}.csr`);
   createOperatorFile(temporary, pem, 0o644);
   renameSync(temporary, path);
+  syncOperatorDirectory(directory);
 }
 
 function failed(path: string, cause: string, error?: unknown): AppError {

@@ -5,7 +5,7 @@ import { matchesWantedAttributes, ownerOnly } from "../../core/model/run/file-re
 import type { StagedFile } from "../../core/model/run/run.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { StageOptions } from "../../engine/ports/store.ts";
-import { childPath, openForReading } from "./directory-handles.ts";
+import { childPath, openForReading, syncDirectory } from "./directory-handles.ts";
 import { statsToAttributes } from "./file-content.ts";
 import type { Labels } from "./file-labels.ts";
 import { failForMissingDirectory, type FileStoreContext } from "./file-replacing.ts";
@@ -13,7 +13,7 @@ import { expectLive, withTarget, type Target } from "./file-target.ts";
 import { createMissingDirectory } from "./missing-directory.ts";
 import { joinNodePath } from "./node-walk.ts";
 import { withReadErrors } from "./read-errors.ts";
-import { temporaryName, writeTemporary } from "./temporary-file.ts";
+import { removeQuietly, temporaryName, withWriteErrors, writeTemporary } from "./temporary-file.ts";
 
 /** Writes the new content of a local file to a temporary file in the same directory. Implements `WritableStore.stage`. */
 export async function stageFile(
@@ -53,6 +53,13 @@ async function writeSibling(
     label: (descriptor: number) => applyLabels(store.labels, target, descriptor, xattrs ?? {}),
   };
   await writeTemporary(file, { object: target.object, failpoints: store.failpoints, sync: store.sync });
+  try {
+    // A resumed run needs the file's name too, which fsync(2) of the file does not guarantee.
+    withWriteErrors(target.object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));
+  } catch (error) {
+    removeQuietly(file.path);
+    throw error;
+  }
 }
 
 /** Sets the requested labels, or copies those of the live file if none are requested. */

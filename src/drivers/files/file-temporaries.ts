@@ -64,6 +64,7 @@ export function discardFile(store: FileStoreContext, staged: StagedFile): void {
   if (!directory) return;
   try {
     unlinkIfThere(directory, name, staged.object);
+    withWriteErrors(staged.object, "sync-directory", () => syncDirectory(directory.directory, store.sync));
   } finally {
     closeSync(directory.directory);
   }

@@ -14,6 +14,7 @@ import {
 import { dirname, resolve } from "node:path";
 import { errnoOf } from "../system/errno.ts";
 import { findInvokingUser } from "../system/invoking-user.ts";
+import { syncPath } from "./state-base.ts";
 
 /**
  * Gives a file that was just created to the invoking user, if that user can write to its directory. Elsewhere, such as below /etc,
@@ -45,6 +46,16 @@ export function createOperatorFile(path: string, content: string | Uint8Array, m
   } finally {
     closeSync(descriptor);
   }
+  syncOperatorDirectory(dirname(path));
+}
+
+/** Makes a directory's entries survive a power failure, unless it is unreadable or its file system cannot sync directories. */
+export function syncOperatorDirectory(directory: string): void {
+  try {
+    syncPath(directory, fsyncSync);
+  } catch (error) {
+    if (!["EACCES", "EPERM", "EBADF", "EINVAL", "ENOTSUP"].includes(errnoOf(error) ?? "")) throw error;
+  }
 }
 
 /** Creates a directory and its missing parents. */
@@ -58,4 +69,5 @@ export function createOperatorDirectory(directory: string): void {
   } finally {
     closeSync(descriptor);
   }
+  syncOperatorDirectory(dirname(path));
 }

@@ -207,17 +207,17 @@ export function swapCommands({ object, becomesLink, isKept }: SwapStep, plan: Pl
   if (guard?.presence === "absent") {
     // Like the engine, use link(2), which fails if the file has been created in the meantime.
     return {
-      run: [`ln ${staged} ${path} && rm -f ${staged} && sync`, ...link],
+      run: [`sync && ln ${staged} ${path} && rm -f ${staged} && sync`, ...link],
       undo: isKept === true ? [] : [`rm -f ${path} && sync`, ...unlink],
     };
   }
   return {
     run: [
       ...(guard === undefined ? [] : [`same ${guard.sha256} ${path}`]),
-      `mv -f ${staged} ${path} && sync`,
+      `sync && mv -f ${staged} ${path} && sync`,
       ...link,
     ],
-    undo: [`cp -p ${kept} ${staged} && mv -f ${staged} ${path} && sync`, ...unlink],
+    undo: [`cp -p ${kept} ${staged} && sync && mv -f ${staged} ${path} && sync`, ...unlink],
   };
 }
 

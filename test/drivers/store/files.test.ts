@@ -486,11 +486,24 @@ describe("the file store", () => {
       expect(treeOf(root)).toEqual(before);
     });
 
-    it("reports a failed directory fsync even though the new content is live", async () => {
+    it("leaves nothing behind if the name of a staged file cannot be synced", async () => {
       let syncs = 0;
       const sync = (): void => {
         syncs += 1;
         if (syncs === 2) throw Object.assign(new Error("EIO"), { code: "EIO", syscall: "fsync" });
+      };
+      const before = treeOf(root);
+      expect(await failure(replace(open({ sync })))).toMatchObject({
+        params: { operation: "sync-directory" },
+      });
+      expect(treeOf(root)).toEqual(before);
+    });
+
+    it("reports a failed directory fsync even though the new content is live", async () => {
+      let syncs = 0;
+      const sync = (): void => {
+        syncs += 1;
+        if (syncs === 3) throw Object.assign(new Error("EIO"), { code: "EIO", syscall: "fsync" });
       };
       expect(await failure(replace(open({ sync })))).toEqual({
         code: "store-write-failed",

@@ -528,13 +528,18 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       afterAll(() => strange.close());
       afterEach(() => output.splice(0));
 
-      it("leaves nothing after a failed file fsync, and reports a failed directory fsync though the content is live", async () => {
+      it("leaves nothing after a failed fsync in staging, and reports a failed directory fsync though the content is live", async () => {
         const failing = "{ echo 'x: fsync failed: Input/output error' >&2; return 1; }";
         const before = treeOf(root);
         output.push(`dd() ${failing}`);
         expect(await failure(replace(open({ host: strange })))).toEqual(writeFailure("fsync", "EIO"));
         expect(treeOf(root)).toEqual(before);
         output.splice(0, 1, `sync() ${failing}`);
+        expect(await failure(replace(open({ host: strange })))).toEqual(
+          writeFailure("sync-directory", "EIO"),
+        );
+        expect(treeOf(root)).toEqual(before);
+        output.splice(0, 1, `sync() { [ -e "./$temporary" ] || ${failing}; }`);
         expect(await failure(replace(open({ host: strange })))).toEqual(
           writeFailure("sync-directory", "EIO"),
         );

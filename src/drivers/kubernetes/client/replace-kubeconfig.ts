@@ -2,7 +2,9 @@
 import { randomUUID } from "node:crypto";
 import { constants } from "node:fs";
 import { access, chmod, open, realpath, rename, rm, stat, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
 import { poll } from "../../../engine/ports/poll.ts";
+import { syncOperatorDirectory } from "../../files/operator-files.ts";
 import { errnoOf } from "../../system/errno.ts";
 import { systemTimer } from "../../system/system-timer.ts";
 
@@ -17,6 +19,8 @@ export async function withKubeconfigLock<T>(path: string, use: (resolved: string
     return await use(await realpath(path));
   } finally {
     await rm(lock, { force: true });
+    // A lock file that reappears after a power failure would block kubectl.
+    syncOperatorDirectory(dirname(lock));
   }
 }
 
@@ -56,8 +60,9 @@ export async function withReplacement<T>(
       // A file that is mounted into a container cannot be replaced. Like kubectl, write it in place.
       await rename(temporary, path).catch(async () => {
         if ((mode & maxMode) !== (mode & 0o777)) await chmod(path, mode & maxMode);
-        await writeFile(path, bytes);
+        await writeFile(path, bytes, { flush: true });
       });
+      syncOperatorDirectory(dirname(path));
     });
   } finally {
     await file.close();
