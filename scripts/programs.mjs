@@ -70,6 +70,7 @@ export const programs = {
   kubernetes: { conda: kubernetesServer, locate: findKubernetes },
   mariadbd: { debian: "mariadb-server" },
   micromamba: {},
+  "mkfs.ext4": { debian: "e2fsprogs" },
   // Debian has only MariaDB, whose package also provides a `mysqld`.
   mysqld: { conda: mysqlServer, locate: () => existing(join(condaBinDirectory(mysqlServer), "mysqld")) },
   "nginx-stream": {

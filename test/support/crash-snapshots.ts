@@ -23,7 +23,8 @@ export async function captureCrashSnapshots(
 ): Promise<CrashSnapshots> {
   const copies = freshFolder();
   const copying: Copying = { root, copies, points };
-  const child = spawn(process.execPath, [await copyingCli(), ...words, "--root", root], {
+  const cli = await bundleWithPorts(resolve(import.meta.dirname, "snapshot-ports.ts"));
+  const child = spawn(process.execPath, [cli, ...words, "--root", root], {
     env: { PATH: process.env["PATH"] ?? "", LANG: "C", PERENNIAL_COPYING: JSON.stringify(copying) },
     stdio: ["ignore", "pipe", "pipe"],
   });
@@ -38,16 +39,15 @@ export async function captureCrashSnapshots(
 
 const bundles = new Map<string, Promise<string>>();
 
-function copyingCli(): Promise<string> {
-  const known = bundles.get("cli") ?? makeCopyingCli();
-  bundles.set("cli", known);
+/** Bundles the command line with the module at `path` in place of drivers/system/system-ports.ts. */
+export function bundleWithPorts(path: string): Promise<string> {
+  const known = bundles.get(path) ?? buildBundle(path);
+  bundles.set(path, known);
   return known;
 }
 
-/** Bundles the command line with the failpoints of snapshot-ports.ts. */
-async function makeCopyingCli(): Promise<string> {
+async function buildBundle(path: string): Promise<string> {
   const outfile = join(freshFolder(), "perennial.cjs");
-  const path = resolve(import.meta.dirname, "snapshot-ports.ts");
   await build({
     entryPoints: [resolve(import.meta.dirname, "../../src/cli/start.ts")],
     outfile,

@@ -24,6 +24,7 @@ type CapabilityName =
   | "immutable-files"
   | "lab"
   | "lab-hosts"
+  | "loop-devices"
   | "mounts"
   | "openssl-v1-certificates"
   | "root"
@@ -86,6 +87,13 @@ const capabilities: Readonly<Record<CapabilityName, Capability>> = {
   },
   lab: { requires: ["etcd", "etcdctl"] },
   "lab-hosts": { requires: ["lab", "ssh-server", "ip"], probe: canUseNamespaces },
+  "loop-devices": {
+    requires: ["root", "mkfs.ext4", "ip"],
+    probe: () =>
+      inScratchDirectory(
+        `${programPath("mkfs.ext4")} -q file 4M && mkdir point && unshare --mount --net --pid --fork mount -n -o loop file point`,
+      ),
+  },
   mounts: {
     requires: ["root"],
     probe: () => inScratchDirectory("mkdir point && mount -t tmpfs tmpfs point && umount point"),
