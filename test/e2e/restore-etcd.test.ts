@@ -71,8 +71,10 @@ describe("the guide restores etcd", needs("cluster"), () => {
 
     await restore(cluster, name, attempt);
 
+    // The restored leases name the previous leaders. A new pod shows that their successors have taken over.
+    await cluster.prove({ only: "new Deployment" });
     await cluster.prove({
-      only: "etcd has|API server is ready|accept a write|data written|leases|new Deployment|new Service|business",
+      only: "etcd has|API server is ready|accept a write|data written|leases|new Service|business",
     });
     const stored = await onMembers(
       cluster,
