@@ -115,13 +115,23 @@ describe("a cluster with three control-plane nodes", needs("cluster"), () => {
   it("moves a running control-plane node and a worker while the API stays available", async () => {
     const cluster = await getCluster({ leavesChange: true });
     const moves = await planMoves(cluster, { m2: 222, w1: 111 });
+    const annotation = "flannel.alpha.coreos.com/public-ip";
+    await cluster.kubectl(["annotate", "node", "m2", `${annotation}=${moves[0]!.from}`]);
+    await cluster.exec(
+      "m2",
+      "cd /proc/sys/net/ipv4/conf && echo 0 | tee all/promote_secondaries eth0/promote_secondaries",
+    );
 
-    await expectSeamless(cluster, moves, (shell) =>
-      interruptTwice(cluster, shell, readMoveCommand("Move a running node", moves), {
+    await expectSeamless(cluster, moves, async (shell) => {
+      const output = await interruptTwice(cluster, shell, readMoveCommand("Move a running node", moves), {
         rollback: "kubelet.after-approval:2",
         resume: "run.after-effect",
-      }),
-    );
+      });
+      expect(output).toContain(`from m2 would also delete ${moves[0]!.to}`);
+      expect(output).toContain(`node/m2 (${annotation})`);
+      await cluster.kubectl(["annotate", "node", "m2", `${annotation}-`]);
+      return output;
+    });
 
     await expectKubeadmWorks(cluster, "m2");
   });

@@ -26,11 +26,26 @@ async function listVerifiedKubelets(cluster: Cluster): Promise<string> {
   return (await cluster.exec("m1", script)).trim();
 }
 
+/** Creates a Service that is named like a node and has node addresses, as bare-metal ingress does. */
+async function shareNamesWithService(cluster: Cluster): Promise<void> {
+  const externalIPs = await Promise.all(
+    ["m2", "w1"].map(async (node) => (await cluster.exec(node, "hostname -i")).trim()),
+  );
+  const service = {
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: { name: "w1" },
+    spec: { externalIPs, ports: [{ port: 8099 }] },
+  };
+  await cluster.kubectl(["apply", "-f", "-"], { input: JSON.stringify(service) });
+}
+
 describe("the serving certificates of kubelets", needs("cluster"), () => {
   const getCluster = useCluster(() => startCluster({ workers: 2, isProduction: true }));
 
   it("are migrated from self-signed ones", async () => {
     const cluster = await getCluster({ leavesChange: true });
+    await shareNamesWithService(cluster);
     const shell = openWorkstation(cluster);
     await cluster.exec(
       "m1",
@@ -78,6 +93,7 @@ describe("the serving certificates of kubelets", needs("cluster"), () => {
 
   it("are approved by the daemon, unless a node requests another's name", async () => {
     const cluster = await getCluster({ leavesChange: true });
+    await shareNamesWithService(cluster);
     const clusters = freshFolder();
     const file = readFileSync(join(cluster.directory, "cluster.yaml"), "utf8").replace(
       "ssh_config",

@@ -228,7 +228,11 @@ function simulateProcesses(
       if (endpoint.host === members[0]!.address) return { state: "absent" };
       return { state: "served", der: new X509Certificate(readFileSync(original)).raw };
     },
-    canRedirect: async () => true,
+    checkRedirects: async () => null,
+    async losesBothAddresses() {
+      failIf(node, reads.begin(node, "network", "secondaries"));
+      return false;
+    },
   };
   const addresses: Partial<NodeAddresses> = {
     async readFacts() {

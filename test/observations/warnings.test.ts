@@ -10,7 +10,7 @@ import { cause } from "./reads.ts";
 
 function listCauses(
   { notices, refusals }: Plan,
-  code: "budgets-unknown" | "nodes-unknown",
+  code: "budgets-unknown" | "nodes-unknown" | "plugin-unknown" | "secondary-address",
 ): readonly string[] {
   expect(refusals).toEqual([]);
   return notices.flatMap((notice) => (notice.code === code ? String(notice.reason) : []));
@@ -36,4 +36,16 @@ it("changes the endpoint during an outage, and reports why the nodes could not b
   expect(await plan()).toEqual([expect.stringMatching(/^m1:.*snap\/db.*unreadable.*m2:.*m3:/)]);
   setDeadlines({ etcdDatabase: 0 });
   expect(await plan()).toEqual([expect.stringMatching(/^m1:[^;]*time[^;]*$/)]);
+});
+
+it.each([
+  ["plugin-unknown", "daemonsets"],
+  ["secondary-address", "secondaries"],
+] as const)("moves a node with the notice %s if the %s cannot be read", async (code, read) => {
+  const target = await openNodes({});
+  const request = { moves: [{ from: "192.0.2.11", to: "192.0.2.111" }], endpoint: null };
+  const plan = async () => listCauses(await planAddressChangeFor(target, ask(), request), code);
+  expect(await plan()).toEqual([]);
+  reads.select = ({ name }) => (name.endsWith(read) ? "denied" : null);
+  expect(await plan()).toEqual([expect.stringContaining(cause)]);
 });

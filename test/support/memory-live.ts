@@ -345,7 +345,8 @@ export class MemoryLive {
       },
       network: {
         probe: async () => ({ state: "absent" }),
-        canRedirect: async () => true,
+        checkRedirects: async () => null,
+        losesBothAddresses: async () => false,
         addRedirects: async (redirects) => {
           requested("add-redirects", "");
           for (const [from, to] of redirects.map(toRule)) this.redirects.set(from, to);

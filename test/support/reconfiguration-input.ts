@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { withDiscovery } from "../../src/app/snapshot/gather.ts";
+import { collectIdentities } from "../../src/core/checks/in-cluster/node-identities.ts";
 import { mergeFacts } from "../../src/core/checks/merge-facts.ts";
 import { bad } from "../../src/core/model/observation.ts";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
@@ -29,6 +30,7 @@ export interface Situation {
   readonly left?: readonly string[];
   readonly both?: readonly string[];
   readonly read?: readonly string[];
+  readonly isDown?: boolean;
   /** A further name in m2's Node object. */
   readonly claimed?: string;
   readonly prepare?: (root: string, node: string) => void;
@@ -38,6 +40,7 @@ export async function readCluster({
   left = [],
   both = [],
   read = all,
+  isDown = left.length > 1,
   claimed,
   prepare,
 }: Situation): Promise<ReconfigurationInput> {
@@ -61,7 +64,6 @@ export async function readCluster({
       };
     }),
   );
-  const isDown = left.length > 1;
   const registered = all.map((name) => ({
     name,
     addresses: [name, oldAddress(name), ...(name === "m2" && claimed ? [claimed] : [])].map((address) => ({
@@ -79,11 +81,16 @@ export async function readCluster({
     unreachable: [],
     skipsUnreachable: false,
   };
+  const facts = mergeFacts(
+    "prod",
+    nodes.map((one) => one.facts),
+  );
   return {
     nodes,
-    facts: mergeFacts(
-      "prod",
-      nodes.map(({ facts }) => facts),
+    facts,
+    identities: collectIdentities(
+      facts,
+      all.map((name) => ({ name, address: oldAddress(name), roles: ["control-plane"] })),
     ),
     frame: { toolVersion: "test", root: "/", clusterInput },
     request: { ...renewRequest, withinSeconds: 0 },

@@ -1,5 +1,5 @@
 // Reads what a reconfiguration needs in addition to the snapshot of a renewal.
-import type { CsrFacts } from "../../core/checks/in-cluster/facts.ts";
+import { collectIdentities } from "../../core/checks/in-cluster/node-identities.ts";
 import { hasFailedServer } from "../../core/checks/nodes/failure-evidence.ts";
 import { tryParseEndpoint } from "../../core/formats/hosts.ts";
 import type { NodeName } from "../../core/model/address.ts";
@@ -13,6 +13,7 @@ import { refuseUnreadFiles } from "../../core/plan/common/unread-files.ts";
 import { findServers } from "../../core/plan/copies/stages.ts";
 import { type ReconfigurationInput, refuseReconfiguration } from "../../core/plan/reconfigure/input.ts";
 import { discoverSettings } from "../../drivers/discovery/files/settings.ts";
+import type { KubeClient } from "../../drivers/kubernetes/client/client.ts";
 import { readClusterNames } from "../../drivers/kubernetes/in-cluster/read-csrs.ts";
 import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 import { tryServers } from "../target/cluster-apis.ts";
@@ -22,7 +23,7 @@ import { readStoredNodeNames } from "./stored-node-names.ts";
 /** @throws AppError `reconfiguration-refused` unless the nodes are running machines; `refused` if a file cannot be read */
 export async function readSettings(
   snapshot: SnapshotWithFacts,
-): Promise<Pick<ReconfigurationInput, "nodes" | "names" | "otherNodes" | "nodeListFailure">> {
+): Promise<Pick<ReconfigurationInput, "nodes" | "names" | "identities" | "otherNodes" | "nodeListFailure">> {
   const nodes = await inParallel(
     snapshot.nodes,
     maxConcurrentNodes,
@@ -38,19 +39,23 @@ export async function readSettings(
     },
   );
   refuseUnreadFiles(nodes.flatMap(({ unread }) => unread));
-  const names = await readNames(snapshot);
+  const names = await queryApi(snapshot, readClusterNames);
   const registered = names?.nodes?.map(({ name }) => name) ?? (await readStoredNodeNames(snapshot));
   const known = [...("reason" in registered ? [] : registered), ...snapshot.unread.map(({ name }) => name)];
   return {
     nodes,
     names,
+    identities: collectIdentities(snapshot.facts, snapshot.target.cluster?.nodes),
     otherNodes: distinct(known).filter((name) => nodes.every(({ node }) => node !== name)),
     ...("reason" in registered && { nodeListFailure: registered.reason }),
   };
 }
 
 /** Returns null if the API is down. Several checks are skipped then, so any other failure is thrown. */
-async function readNames({ target, facts, live, store }: SnapshotWithFacts): Promise<CsrFacts | null> {
+export async function queryApi<T>(
+  { target, facts, live, store }: SnapshotWithFacts,
+  read: (client: KubeClient) => Promise<T>,
+): Promise<T | null> {
   const healthy = live.filter(hasHealthyApiServer);
   const hasFailure = live.some((one) => hasFailedServer(facts, one));
   const servers =
@@ -59,12 +64,12 @@ async function readNames({ target, facts, live, store }: SnapshotWithFacts): Pro
       : findServers({ facts, live, replaced: new Set() });
   if (servers.length === 0) return null;
   const request = { place: { id: "cluster", servers }, path: "/readyz" } as const;
-  const names = await orError(
-    tryServers(target, store, request, (client) => readClusterNames(client).finally(() => client.close())),
+  const result = await orError(
+    tryServers(target, store, request, (client) => read(client).finally(() => client.close())),
   );
-  if (!isAppError(names)) return names;
-  if (hasFailure || isServerEvidence(names)) return null;
-  throw names;
+  if (!isAppError(result)) return result;
+  if (hasFailure || isServerEvidence(result)) return null;
+  throw result;
 }
 
 export interface MissingAccess {

@@ -7,6 +7,10 @@ export interface ReconfigurationRefusal {
     | "not-kubeadm"
     | "no-control-plane"
     | "nodes-missing"
+    | "member-needed"
+    | "member-removable"
+    | "member-running"
+    | "member-learner"
     | "not-editable"
     | "not-restartable"
     | "address-not-held"
@@ -28,6 +32,7 @@ export interface ReconfigurationRefusal {
     | "api-down"
     | "serving-configured"
     | "name-refused"
+    | "name-needs-review"
     | "no-signer"
     | "not-registered";
   /** Empty if the reason concerns no particular node. */

@@ -70,7 +70,13 @@ export function openEtcdMember(dataRoot: string, remote?: RemoteEtcdAccess): Etc
         }),
       );
       if (isAppError(listed)) return { failure: toFailureReason(listed) };
-      return { peers: listed.members.map(({ id, peerUrls }) => ({ id: String(id), peerUrls })) };
+      return {
+        peers: listed.members.map(({ id, peerUrls, isLearner }) => ({
+          id: String(id),
+          peerUrls,
+          ...(isLearner && { isLearner }),
+        })),
+      };
     },
     updatePeer: (target, { id, peerUrls }, signal) =>
       captureFailure(() =>

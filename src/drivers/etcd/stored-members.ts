@@ -40,5 +40,9 @@ function parseMember(value: Uint8Array): StoredMember | null {
   const member = objectOrEmpty(tryParseJsonBytes(value));
   const peerUrl = stringOrEmpty(arrayOrEmpty(member["peerURLs"])[0]);
   if (!URL.canParse(peerUrl)) return null;
-  return { name: stringOrEmpty(member["name"]), peerUrl };
+  return {
+    name: stringOrEmpty(member["name"]),
+    peerUrl,
+    ...(member["isLearner"] === true && { isLearner: true }),
+  };
 }

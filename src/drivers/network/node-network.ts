@@ -1,11 +1,11 @@
-// Probes addresses from a node, and redirects its outgoing connections with iptables.
+// Examines addresses from a node, and redirects its outgoing connections with iptables.
 import type { Duplex } from "node:stream";
 import type { Endpoint } from "../../core/model/cluster/live.ts";
 import type { AddressProbe } from "../../core/model/cluster/moved-node.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { EndpointFault } from "../../core/model/faults.ts";
 import type { Redirect } from "../../core/model/plan/reconfiguration.ts";
-import { foreignText } from "../../core/model/reason.ts";
+import { type Reason, foreignText } from "../../core/model/reason.ts";
 import { singleQuote } from "../../core/model/single-quote.ts";
 import type { NodeNetwork } from "../../engine/ports/live.ts";
 import { getDeadlineMs } from "../system/deadlines.ts";
@@ -20,18 +20,18 @@ const absentFaults: ReadonlySet<EndpointFault> = new Set(["refused", "no-route",
 export function openNodeNetwork(host: Host): NodeNetwork {
   const execute = (lines: readonly string[]): Promise<ShellResult> =>
     host.sh(["set -e", "PATH=$PATH:/usr/sbin:/sbin", ...lines].join("\n"), { label: "node-network" });
+  const requireSuccess = async (lines: readonly string[]): Promise<string> => {
+    const result = await execute(lines);
+    if (result.code === 0) return Buffer.from(result.stdout).toString();
+    throw new AppError("step-failed", { step: `${host.name}/network`, reason: describeFailure(result) });
+  };
   const forEachRule = async (
     redirects: readonly Redirect[],
     line: (nat: string, rule: string) => string,
   ): Promise<void> => {
-    const { code, stderr } = await execute(
+    await requireSuccess(
       redirects.flatMap((redirect) => listRules(redirect).map((rule) => line(natCommand(redirect), rule))),
     );
-    if (code !== 0)
-      throw new AppError("step-failed", {
-        step: `${host.name}/network`,
-        reason: foreignText(stderr.split("\n")[0] ?? ""),
-      });
   };
   return {
     async probe(endpoint) {
@@ -42,16 +42,23 @@ export function openNodeNetwork(host: Host): NodeNetwork {
       );
       return isRedirected(Buffer.from(rules.stdout).toString(), endpoint) ? { state: "absent" } : found;
     },
-    // The kernel looks for a route to the old address before it applies the rule.
-    canRedirect: async (redirects) =>
-      (
-        await execute(
-          redirects.flatMap((one) => [
-            `${natCommand(one)} -S OUTPUT`,
-            `ip route get ${singleQuote(one.from)}`,
-          ]),
-        )
-      ).code === 0,
+    async checkRedirects(redirects) {
+      const result = await execute(redirects.flatMap(listRedirectChecks));
+      return result.code === 0 ? null : describeFailure(result);
+    },
+    // Linux deletes the secondary addresses of a subnet with the primary one (Documentation/networking/ip-sysctl.rst).
+    async losesBothAddresses({ from, to }) {
+      const settings = await requireSuccess([
+        `found=$(ip -o -4 addr show secondary to ${singleQuote(to)})`,
+        '[ -n "$found" ] || exit 0',
+        "set -f; set -- $found",
+        'found=$(ip -o -4 addr show dev "$2" primary to "$4")',
+        `case $found in *" inet "${singleQuote(from)}"/\${4#*/} "*) ;; *) exit 0 ;; esac`,
+        "cd /proc/sys/net/ipv4/conf",
+        'cat all/promote_secondaries "$2/promote_secondaries"',
+      ]);
+      return settings === "0\n0\n";
+    },
     addRedirects: (redirects) =>
       forEachRule(redirects, (nat, rule) => `${nat} -C ${rule} 2>/dev/null || ${nat} -I ${rule}`),
     removeRedirects: (redirects) =>
@@ -60,6 +67,27 @@ export function openNodeNetwork(host: Host): NodeNetwork {
         (nat, rule) => `while ${nat} -C ${rule} 2>/dev/null; do ${nat} -D ${rule}; done`,
       ),
   };
+}
+
+/** iptables starts a line with `#` for a remark that is unrelated to the failure. */
+function describeFailure({ stderr }: ShellResult): Reason {
+  return foreignText(stderr.split("\n").find((line) => !line.startsWith("#")) ?? "");
+}
+
+/**
+ * A kernel that lists rules may lack the modules for these ones, so they are tried in a temporary network namespace. Where that
+ * is impossible, the run finds out.
+ */
+function listRedirectChecks(redirect: Redirect): readonly string[] {
+  const nat = natCommand(redirect);
+  return [
+    `${nat} -S OUTPUT`,
+    // The kernel looks for a route to the old address before it applies the rule.
+    `ip route get ${singleQuote(redirect.from)}`,
+    `if unshare -n ${nat} -S OUTPUT 2>/dev/null; then`,
+    ...listRules(redirect).map((rule) => `unshare -n ${nat} -I ${rule}`),
+    "fi",
+  ];
 }
 
 async function connectTo(node: Host, { host, port }: Endpoint): Promise<AddressProbe> {

@@ -8,7 +8,7 @@ import type { AddressProbe } from "../../core/model/cluster/moved-node.ts";
 import type { MemberReading } from "../../core/model/cluster/quorum.ts";
 import type { NodeReport } from "../../core/model/cluster/readiness.ts";
 import type { Failure } from "../../core/model/observation.ts";
-import type { Redirect } from "../../core/model/plan/reconfiguration.ts";
+import type { Redirect, Replacement } from "../../core/model/plan/reconfiguration.ts";
 import type { Reason } from "../../core/model/reason.ts";
 import type { Snapshot } from "../../core/model/run/run.ts";
 import type { NodeDisk } from "../../core/plan/common/disk-reserve.ts";
@@ -46,8 +46,10 @@ export interface LiveNodePorts {
 export interface NodeNetwork {
   /** Connects from the node and reads the certificate that is presented. Sends no credentials. @throws the node's errors */
   probe(endpoint: Endpoint): Promise<AddressProbe>;
-  /** Checks, without changing anything, that the node has the means and the routes for these redirects. */
-  canRedirect(redirects: readonly Redirect[]): Promise<boolean>;
+  /** Returns why the node cannot add these redirects, or null. Changes nothing. */
+  checkRedirects(redirects: readonly Redirect[]): Promise<Reason | null>;
+  /** Checks whether removing the IPv4 address `from` would also delete `to`. @throws AppError `step-failed`, the node's errors */
+  losesBothAddresses(move: Replacement): Promise<boolean>;
   /** Both methods are idempotent. A reboot also removes redirects. @throws AppError `step-failed` */
   addRedirects(redirects: readonly Redirect[]): Promise<void>;
   removeRedirects(redirects: readonly Redirect[]): Promise<void>;
@@ -94,6 +96,7 @@ export interface EtcdTarget {
 export interface EtcdPeer {
   readonly id: string;
   readonly peerUrls: readonly string[];
+  readonly isLearner?: true;
 }
 
 export interface EtcdMember {

@@ -1,5 +1,5 @@
 // The plans of `change-address` and `csr migrate-kubelets` for three nodes. test/e2e runs such plans on real clusters.
-import { copyFileSync, readFileSync, writeFileSync, existsSync } from "node:fs";
+import { appendFileSync, copyFileSync, readFileSync, writeFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { attempt } from "../../../src/core/model/errors.ts";
@@ -12,6 +12,8 @@ import { planKubeletServing } from "../../../src/core/plan/reconfigure/plan-kube
 import { resolveChange } from "../../../src/core/plan/reconfigure/resolve-change.ts";
 import { checkPlan } from "../../../src/engine/run/check-plan.ts";
 import { operationText } from "../../../src/report/text/plans/operation-text.ts";
+import { authorityIn } from "../../support/control-plane.ts";
+import { issueKubeletServing, kubeletFiles } from "../../support/memory-kubelet.ts";
 import {
   all,
   move,
@@ -20,6 +22,7 @@ import {
   readCluster,
   type Situation,
 } from "../../support/reconfiguration-input.ts";
+import { put } from "../../support/unlisted-leaves.ts";
 
 const etcdManifest = "etc/kubernetes/manifests/etcd.yaml";
 
@@ -156,6 +159,25 @@ describe("the plan of an address change", () => {
     });
   });
 
+  it.each([
+    ["ca", ["192.0.2.99"]],
+    ["front-proxy-ca", []],
+  ] as const)(
+    "keeps a kubelet's other names only if the cluster CA has issued them (%s)",
+    async (ca, kept) => {
+      const input = await readCluster({
+        both: ["m2"],
+        prepare(root, node) {
+          appendFileSync(join(root, kubeletFiles.config), "serverTLSBootstrap: true\n");
+          put(root, kubeletFiles.serving, issueKubeletServing(authorityIn(root, ca), node, "192.0.2.99"));
+        },
+      });
+      expect(
+        allSteps(planChange(input, [move("m2")])).find(({ id }) => id === "m2/await-kubelet"),
+      ).toMatchObject({ serving: { names: ["m2", ...kept, move("m2").to] } });
+    },
+  );
+
   it("does not end by advising itself if it changes no file", async () => {
     const input = await readCluster({
       prepare: (root) =>
@@ -246,6 +268,25 @@ describe("the plan of a kubelet migration", () => {
     expect(allSteps(plan).find(({ id }) => id === "m2/await-kubelet")).toMatchObject({
       serving: { names: ["m2", "192.0.2.12", "m2.example"] },
     });
+  });
+
+  it("accepts a control-plane node's second address only from --node-ip, and only after a review", async () => {
+    const claimed = "2001:db8::12";
+    const input = await readCluster({ claimed });
+    Object.assign(input.names!, { endpointHosts: [claimed] });
+    const plan = (isReviewed: boolean) =>
+      attempt(() =>
+        allSteps(planKubeletServing(input, isReviewed)).find(({ id }) => id === "m2/await-kubelet"),
+      );
+    Object.assign(input.nodes[1]!, { heldAddresses: [oldAddress("m2"), claimed] });
+    expect(plan(true)).toMatchObject({ params: { why: "name-refused", name: claimed } });
+    Object.assign(input.nodes[1]!, { nodeIps: [oldAddress("m2"), claimed] });
+    expect(plan(false)).toMatchObject({ params: { why: "name-needs-review", name: claimed } });
+    expect(plan(true)).toMatchObject({
+      serving: { identity: { confirmedNames: ["m2", oldAddress("m2"), claimed] } },
+    });
+    Object.assign(input.identities.get("m2")!, { isControlPlane: false });
+    expect(plan(true)).toMatchObject({ params: { why: "name-refused", node: "m2" } });
   });
 
   it.each([

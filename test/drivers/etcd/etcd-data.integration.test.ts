@@ -3,9 +3,10 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { parseKubeconfig } from "../../../src/core/formats/kubeconfig.ts";
 import type { ReadRange } from "../../../src/drivers/etcd/bolt-reader.ts";
+import { openEtcdMember } from "../../../src/drivers/etcd/etcd-member.ts";
 import { readStoredMembers } from "../../../src/drivers/etcd/stored-members.ts";
 import { readStoredNodes } from "../../../src/drivers/etcd/stored-nodes.ts";
 import { localFileRanges, remoteFileRanges } from "../../../src/drivers/files/file-range.ts";
@@ -25,6 +26,25 @@ const fileAt =
   (path: string): ReadRange =>
   (offset, length) =>
     localFileRanges("/")(path, offset, length);
+
+it("recognizes a learner in etcd's database and in its member list", needs("etcd", "etcdctl"), async () => {
+  const etcd = await startEtcd();
+  onTestFinished(() => etcd.remove());
+  const peerUrl = "http://127.0.0.1:1";
+  etcdctl(`--endpoints=127.0.0.1:${etcd.port}`, "member", "add", "m2", "--learner", `--peer-urls=${peerUrl}`);
+  await expect
+    .poll(() => readStoredMembers(fileAt(databaseIn(etcd.dataDir))))
+    .toContainEqual({ name: "", peerUrl, isLearner: true });
+  const endpoint = { scheme: "http", host: "127.0.0.1", port: etcd.port, serverName: null } as const;
+  const listed = await openEtcdMember("/").listPeers({
+    endpoints: [endpoint],
+    identity: null,
+    serverKeys: [],
+  });
+  expect("peers" in listed && listed.peers.filter(({ isLearner }) => isLearner)).toMatchObject([
+    { peerUrls: [peerUrl] },
+  ]);
+});
 
 describe("the members in etcd's database", needs("etcd", "etcdctl"), () => {
   let etcd: EtcdProcess;

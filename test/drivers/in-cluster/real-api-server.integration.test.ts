@@ -233,7 +233,8 @@ describe("the facts of a real API server", needs("api-server"), () => {
     expect(made.facts.csrs.services).toContainEqual({
       namespace: "policy",
       name: "hook",
-      addresses: ["127.96.0.50"],
+      clusterIps: ["127.96.0.50"],
+      externalHosts: [],
     });
     expect(made.facts.csrs.apiServerHostnames).toContain("cp1");
     expect(await readCsrFacts(made.kube)).toEqual(made.facts.csrs);

@@ -1,16 +1,17 @@
 // Plans `change-address` and `csr migrate-kubelets`. Each is one plan, which is applied, resumed and rolled back like a renewal.
 import { AppError } from "../../../core/model/errors.ts";
 import type { Plan } from "../../../core/model/plan/plan.ts";
-import type { Redirect } from "../../../core/model/plan/reconfiguration.ts";
+import type { Redirect, Replacement } from "../../../core/model/plan/reconfiguration.ts";
 import { listUnreadFiles, refuseUnreadFiles } from "../../../core/plan/common/unread-files.ts";
 import { type ReconfigurationInput, refuseReconfiguration } from "../../../core/plan/reconfigure/input.ts";
 import { planAddressChange } from "../../../core/plan/reconfigure/plan-address-change.ts";
 import { planKubeletServing } from "../../../core/plan/reconfigure/plan-kubelet-serving.ts";
 import { type AddressRequest, resolveChange } from "../../../core/plan/reconfigure/resolve-change.ts";
 import { withKubeletRisks } from "../../snapshot/api/kubelet-risks.ts";
+import { readNetworkNotices } from "../../snapshot/network-notices.ts";
 import { withSnapshot } from "../../snapshot/read-snapshot.ts";
 import { listNodesWithoutAccess, readSettings, type MissingAccess } from "../../snapshot/settings.ts";
-import type { Snapshot } from "../../snapshot/snapshot.ts";
+import type { Snapshot, SnapshotWithFacts } from "../../snapshot/snapshot.ts";
 import type { Target } from "../../target/target.ts";
 import {
   type PlanRequest,
@@ -31,24 +32,30 @@ export function planAddressChangeFor(
 ): Promise<Plan> {
   return withInput(target, asked, async (input, snapshot) => {
     const change = resolveChange(input, request);
+    const { moves, omittedMembers } = change;
     await refuseCopies(
-      { ...snapshot, facts: input.facts },
-      change.moves,
+      snapshot,
+      { moves, omittedPeers: omittedMembers?.peerUrls },
       change,
       asked.acceptOutage === true,
     );
     await checkRedirects(snapshot, change.redirects);
     // While the API is down, neither endpoint can be tested.
-    if (change.endpoint === null || input.names === null) return planAddressChange(input, change, false);
-    const { from, to } = change.endpoint;
-    const [withoutNew, withoutOld] = await Promise.all([
-      listNodesWithoutAccess(snapshot, to),
-      listNodesWithoutAccess(snapshot, from),
-    ]);
-    refuseWithoutAccess(withoutNew, to);
-    const isOldGone = withoutOld.filter(({ unknown }) => unknown === null).length === snapshot.nodes.length;
-    return planAddressChange(input, change, isOldGone);
+    const isOldGone =
+      change.endpoint !== null && input.names !== null && (await testEndpoints(snapshot, change.endpoint));
+    const plan = planAddressChange(input, change, isOldGone);
+    return { ...plan, notices: [...plan.notices, ...(await readNetworkNotices(snapshot, input, change))] };
   });
+}
+
+/** Returns true if no node reaches the old endpoint. @throws AppError unless all reach the new one */
+async function testEndpoints(snapshot: Snapshot, { from, to }: Replacement): Promise<boolean> {
+  const [withoutNew, withoutOld] = await Promise.all([
+    listNodesWithoutAccess(snapshot, to),
+    listNodesWithoutAccess(snapshot, from),
+  ]);
+  refuseWithoutAccess(withoutNew, to);
+  return withoutOld.filter(({ unknown }) => unknown === null).length === snapshot.nodes.length;
 }
 
 /** Changes nothing. @throws AppError as {@link planAddressChangeFor} does */
@@ -63,7 +70,7 @@ export function planKubeletServingFor(
 async function withInput(
   target: Target,
   asked: PlanRequest,
-  plan: (input: ReconfigurationInput, snapshot: Snapshot) => Promise<Plan>,
+  plan: (input: ReconfigurationInput, snapshot: SnapshotWithFacts) => Promise<Plan>,
 ): Promise<Plan> {
   // The settings of a half-finished run would lead to a misleading refusal.
   await refuseUnfinishedRun(target);
@@ -84,9 +91,11 @@ async function withInput(
 
 async function checkRedirects({ nodes }: Snapshot, redirects: readonly Redirect[]): Promise<void> {
   if (redirects.length === 0) return;
-  for (const { name, live } of nodes)
-    if (live?.facts.inventory.etcd != null && (await live.port.network?.canRedirect(redirects)) !== true)
-      throw refuseReconfiguration("no-redirect", name, redirects.map(({ from }) => from).join(", "));
+  for (const { name, live } of nodes) {
+    const reason = live?.facts.inventory.etcd ? await live.port.network?.checkRedirects(redirects) : null;
+    if (reason !== null)
+      throw refuseReconfiguration("no-redirect", name, redirects.map(({ from }) => from).join(", "), reason);
+  }
 }
 
 function refuseWithoutAccess(missing: readonly MissingAccess[], endpoint: string): void {

@@ -17,6 +17,7 @@ import {
   identifyServer,
   isFromCluster,
   listOldListeners,
+  listOmittedListeners,
   listUsedEndpoints,
 } from "../../../core/plan/reconfigure/original-cluster.ts";
 import type { LiveNodePorts } from "../../../engine/ports/live.ts";
@@ -31,23 +32,27 @@ interface Probed extends NodeEndpoint {
 }
 
 /**
- * Probes the addresses that control-plane nodes have left, and the API endpoints that are in use after `edit`.
+ * Probes the addresses that control-plane nodes have left, the omitted members, and the API endpoints that are in use after `edit`.
  * @param acceptsHung whether an endpoint whose `/readyz` hangs counts as not ready
  * @throws AppError `reconfiguration-refused`, `refused`, `tunnel-refused`
  */
 export async function refuseCopies(
   snapshot: SnapshotWithFacts,
-  moves: readonly NodeMove[],
+  {
+    moves,
+    omittedPeers = [],
+  }: { readonly moves: readonly NodeMove[]; readonly omittedPeers?: readonly string[] | undefined },
   edit: AddressChange,
   acceptsHung: boolean,
 ): Promise<void> {
   const { facts } = snapshot;
   const nodes = await readAddresses(snapshot);
   const listeners = listOldListeners(nodes, moves);
-  if (listeners.length === 0) return;
+  if (listeners.length === 0 && omittedPeers.length === 0) return;
   const clients = nodes.filter((one) => [...listeners, ...moves].some(({ node }) => node === one.node));
-  const [old, used] = await Promise.all([
+  const [old, omitted, used] = await Promise.all([
     probeAll(snapshot, listeners),
+    probeAll(snapshot, listOmittedListeners(nodes, omittedPeers)),
     probeAll(
       snapshot,
       clients.flatMap((one) => listUsedEndpoints(facts, one, edit)),
@@ -66,6 +71,10 @@ export async function refuseCopies(
   refuseAny(
     "original-unknown",
     old.filter(({ probe }) => probe.state === "unknown"),
+  );
+  refuseAny(
+    "member-running",
+    omitted.filter(({ probe }) => probe.state === "unknown" || isFromCluster(facts, probe)),
   );
 
   const answering = await withReadiness(
@@ -126,7 +135,7 @@ export async function refuseCopiesOfPlan(
     const missing = unread.find(({ name }) => listAffectedNodes(plan).includes(name));
     if (missing) throw missing.error;
     // An open run may have left the API servers without etcd, and must still be able to end.
-    if (facts !== null) await refuseCopies({ ...snapshot, facts }, moves, edit, true);
+    if (facts !== null) await refuseCopies({ ...snapshot, facts }, change, edit, true);
   });
 }
 

@@ -1,7 +1,7 @@
 // Reads the certificates inside a target's cluster: with the operator's kubeconfig, or with the admin kubeconfig of a node.
 import { resolve } from "node:path";
-import { collectConfirmedNames } from "../../../core/checks/in-cluster/confirm-csrs.ts";
 import type { InClusterFacts } from "../../../core/checks/in-cluster/facts.ts";
+import { collectIdentities } from "../../../core/checks/in-cluster/node-identities.ts";
 import type { KubeconfigSelection } from "../../../core/model/cluster/cluster.ts";
 import type { InClusterScope } from "../../../core/model/cluster/in-cluster.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
@@ -95,7 +95,7 @@ async function readThroughNodes(
       try {
         const facts = await tryReadInCluster(share?.(client) ?? client, request);
         if (isAppError(facts)) throw facts;
-        return { facts: withConfirmedNames(facts, nodes), place, server: client.server };
+        return { facts: withIdentities(facts, nodes), place, server: client.server };
       } finally {
         client.close();
       }
@@ -103,11 +103,14 @@ async function readThroughNodes(
   );
 }
 
-function withConfirmedNames(facts: InClusterFacts, nodes: SnapshotWithFacts): InClusterFacts {
+function withIdentities(facts: InClusterFacts, nodes: SnapshotWithFacts): InClusterFacts {
   const { cluster } = nodes.target;
-  if (cluster?.upkeep.approvesKubeletCsrs !== true) return facts;
-  const confirmedNames = collectConfirmedNames(cluster.nodes, nodes.facts);
-  return { ...facts, csrs: { ...facts.csrs, confirmedNames } };
+  const csrs = {
+    ...facts.csrs,
+    ...(facts.csrs.pending.length > 0 && { identities: collectIdentities(nodes.facts, cluster?.nodes) }),
+    ...(cluster?.upkeep.approvesKubeletCsrs === true && { isAutomatic: true as const }),
+  };
+  return { ...facts, csrs };
 }
 
 /**

@@ -38,7 +38,7 @@ export const maxRejectedFindings = 20;
 
 export function csrFindings(csrs: CsrFacts, at: number): readonly AnyFinding[] {
   const reviews = reviewKubeletCsrs(csrs).toSorted((a, b) => a.createdAt - b.createdAt);
-  const isAutomatic = csrs.confirmedNames !== undefined;
+  const { isAutomatic = false } = csrs;
   const waiting = reviews.filter(
     (review) =>
       (isAutomatic && isImpersonation(review)) ||

@@ -1,12 +1,12 @@
 // Decides whether a kubelet may have a name or an address in its serving certificate (ADR 0033). Pure.
 import type { CsrObjection } from "../../model/pki/kubelet-csr.ts";
 import { formatIpAddress, tryParseIpAddress } from "../../pki/ip-address.ts";
-import type { CsrFacts, NodeAddresses } from "./facts.ts";
+import type { CsrFacts, NodeAddresses, ServiceAddresses } from "./facts.ts";
 
 /** Returns why `node` must not get a certificate for `name`, or null. */
 export type NameCheck = (node: NodeAddresses, name: string) => CsrObjection | null;
 
-type Services = NonNullable<CsrFacts["services"]>;
+type Services = readonly ServiceAddresses[];
 
 /** Indexes the cluster's names once, because a large cluster can have a pending CSR for every node. */
 export function createNameCheck(
@@ -15,17 +15,27 @@ export function createNameCheck(
   const endpoints = new Set(csrs.endpointHosts.map(normalize));
   const apiAddresses = new Set(csrs.apiServerAddresses.map(normalize));
   const apiHostnames = new Set(csrs.apiServerHostnames?.map(normalize));
-  const services = indexServices(csrs.services);
+  const clusterIps = indexServices(csrs.services, (service) => service.clusterIps);
+  const aliases = indexServices(csrs.services, ({ name, namespace, externalHosts }) => [
+    name,
+    `${name}.${namespace}`,
+    ...externalHosts,
+  ]);
   const claims = indexNodes(csrs.nodes);
   return (node, name) => {
     const host = normalize(name);
+    const isConfirmed = listUnconfirmedNames(csrs, node.name, [name]).length === 0;
     // A machine that runs an API server already has that server's key. A kubelet can forge its addresses, labels and mirror
-    // pods, but neither its name nor a Lease in kube-system.
-    const isOwnApiServer = apiHostnames.has(node.name) && (apiAddresses.has(host) || host === node.name);
+    // pods, but neither its name, the cluster file nor a Lease in kube-system.
+    const isControlPlane =
+      apiHostnames.has(node.name) || csrs.identities?.get(node.name)?.isControlPlane === true;
+    const isOwnApiServer = isControlPlane && (isConfirmed || apiAddresses.has(host) || host === node.name);
     const isOfApi = endpoints.has(host) || apiAddresses.has(host) || apiHostnames.has(host);
     if (isLocal(host) || isKubernetesService(host) || (isOfApi && !isOwnApiServer))
       return { code: "name-of-api", name };
-    const service = services.get(host) ?? serviceInDomain(host);
+    // Anyone may name a Service like a node, and bare-metal ingress publishes node addresses as those of a Service.
+    const service =
+      clusterIps.get(host) ?? serviceInDomain(host) ?? (isConfirmed ? null : (aliases.get(host) ?? null));
     if (service === "default/kubernetes") return { code: "name-of-api", name };
     if (service !== null) return { code: "name-of-service", name, service };
     const other = claims.get(host)?.find((claimant) => claimant !== node.name);
@@ -38,11 +48,11 @@ export function createNameCheck(
 
 /** Returns those of a node's requested names that no independent source confirms. */
 export function listUnconfirmedNames(
-  { confirmedNames }: CsrFacts,
+  { identities }: CsrFacts,
   node: string,
   names: readonly string[],
 ): readonly string[] {
-  const confirmed = new Set(confirmedNames?.get(node)?.map(normalize));
+  const confirmed = new Set(identities?.get(node)?.confirmedNames.map(normalize));
   return names.filter((name) => !confirmed.has(normalize(name)));
 }
 
@@ -71,10 +81,13 @@ function serviceInDomain(host: string): string | null {
   return name === undefined || namespace === undefined ? null : `${namespace}/${name}`;
 }
 
-function indexServices(services: Services): ReadonlyMap<string, string> {
+function indexServices(
+  services: Services,
+  listHosts: (service: ServiceAddresses) => readonly string[],
+): ReadonlyMap<string, string> {
   return new Map(
-    services.flatMap(({ namespace, name, addresses }) =>
-      [name, `${name}.${namespace}`, ...addresses].map((host) => [normalize(host), `${namespace}/${name}`]),
+    services.flatMap((one) =>
+      listHosts(one).map((host) => [normalize(host), `${one.namespace}/${one.name}`]),
     ),
   );
 }

@@ -59,7 +59,7 @@ export function evaluateInCluster(
     certificates: [...accessRows(facts), ...backendCertificateRows(diagnoses, facts), ...storedRows(stored)],
     callers: diagnoses.flatMap((diagnosis) => callerRows(diagnosis, facts)),
     pendingCsrs: countServingCsrs(csrs),
-    ...(csrs.confirmedNames && { confirmedCsrs: listConfirmedCsrs(csrs, at).length }),
+    ...(csrs.isAutomatic && { confirmedCsrs: listConfirmedCsrs(csrs, at).length }),
     unchecked,
   };
 }

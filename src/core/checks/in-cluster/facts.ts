@@ -2,6 +2,7 @@
 import type { ObjectOwner, ObjectRef } from "../../model/cluster/api-object.ts";
 import type { BackendAddress, CallerRef, InClusterScope } from "../../model/cluster/in-cluster.ts";
 import type { Workload } from "../../model/cluster/workload.ts";
+import type { NodeIdentity } from "../../model/pki/kubelet-csr.ts";
 import type { UncheckedItem } from "../../model/plan/stage.ts";
 import type { Reason } from "../../model/reason.ts";
 import type { Certificate } from "../../pki/certificate.ts";
@@ -201,15 +202,21 @@ export interface NodeAddresses {
   readonly addresses: readonly { readonly type: string; readonly address: string }[];
 }
 
+export interface ServiceAddresses {
+  readonly namespace: string;
+  readonly name: string;
+  readonly clusterIps: readonly string[];
+  /** The external and load balancer addresses and names, which may also be those of a node. */
+  readonly externalHosts: readonly string[];
+}
+
 /** Everything that a review of kubelet CSRs needs. The lists after `pending` are read only if a CSR is pending. */
 export interface CsrFacts {
   readonly pending: readonly PendingCsr[];
   /** null if the nodes could not be listed. */
   readonly nodes: readonly NodeAddresses[] | null;
-  /** null if the Services could not be listed. `addresses` has the cluster, external and load balancer addresses and names. */
-  readonly services:
-    | readonly { readonly namespace: string; readonly name: string; readonly addresses: readonly string[] }[]
-    | null;
+  /** null if the Services could not be listed. */
+  readonly services: readonly ServiceAddresses[] | null;
   /** The hosts by which clients reach the API: from the kubeconfig, `cluster-info`, kubeadm's settings and the server's certificate. */
   readonly endpointHosts: readonly string[];
   /** The addresses of the API servers themselves, from the endpoints of the Service `kubernetes`. */
@@ -219,8 +226,10 @@ export interface CsrFacts {
    * with the label `apiserver.kubernetes.io/identity=kube-apiserver`. Absent or empty if they could not be read.
    */
   readonly apiServerHostnames?: readonly string[];
-  /** The names of each node according to sources that it cannot forge. Set only if the cluster file enables automatic approval. */
-  readonly confirmedNames?: ReadonlyMap<string, readonly string[]>;
+  /** Absent if the API was not reached through the nodes. */
+  readonly identities?: ReadonlyMap<string, NodeIdentity>;
+  /** Set if the cluster file enables automatic approval. */
+  readonly isAutomatic?: true;
 }
 
 export interface InClusterFacts {

@@ -293,7 +293,7 @@ export interface Inventory {
 }
 
 /**
- * An etcd member as recorded in etcd's database file. Every such member is counted as a voting member, even if it is
+ * An etcd member as recorded in etcd's database file. A renewal counts every such member as a voting member, even if it is
  * recorded as a learner: kubeadm adds members as learners, and etcd 3.5 before 3.5.20 does not record their promotion.
  * Those versions also do not record the name of a member that joined later.
  */
@@ -301,6 +301,8 @@ export interface StoredMember {
   /** Empty if it was not recorded. */
   readonly name: string;
   readonly peerUrl: string;
+  /** May be outdated; see `recordsPromotions`. */
+  readonly isLearner?: true;
   /** Set for the member whose database this is. */
   readonly isOwn?: true;
 }

@@ -1,4 +1,10 @@
-// The reasons for which Perennial does not approve a kubelet's CertificateSigningRequest.
+// The evidence and the objections in the review of a kubelet's CertificateSigningRequest.
+
+/** What is known about a node from sources that it cannot forge. */
+export interface NodeIdentity {
+  readonly confirmedNames: readonly string[];
+  readonly isControlPlane: boolean;
+}
 
 export type CsrObjection =
   /** Only serving certificates are approved. The controller manager approves client certificates. */

@@ -4,6 +4,7 @@ import type { ClockAhead } from "../cluster/clock.ts";
 import type { PlatformFacts } from "../cluster/platform.ts";
 import type { ApiPod, SlotId } from "../pki/inventory.ts";
 import type { Reason } from "../reason.ts";
+import type { AddressNotice } from "./address-notice.ts";
 import type { Correction } from "./certificate-step.ts";
 import type { ValiditySource } from "./lifetime.ts";
 import type { SigningBundleNotice } from "./refusal-fields.ts";
@@ -53,6 +54,7 @@ export type Notice =
   | { readonly code: "nodes-skipped"; readonly nodes: readonly string[] }
   /** The API is down and etcd's database could not be read, so the plan may omit registered nodes. */
   | { readonly code: "nodes-unknown"; readonly reason: Reason }
+  | AddressNotice
   /** The user may neither list disruption budgets nor evict pods. */
   | { readonly code: "budgets-unknown"; readonly reason: Reason }
   /**

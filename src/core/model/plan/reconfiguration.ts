@@ -2,6 +2,7 @@
 import type { NodeName } from "../address.ts";
 import type { ObjectRef } from "../cluster/api-object.ts";
 import type { Endpoint } from "../cluster/live.ts";
+import type { NodeIdentity } from "../pki/kubelet-csr.ts";
 import type { ApiAccess, GateMember } from "./live-step.ts";
 
 export interface Replacement {
@@ -42,6 +43,8 @@ export type Reconfiguration = { readonly skippedNodes: readonly NodeName[] } & (
       readonly isRepeated?: boolean;
       /** The other nodes whose kubelets need a CSR approved. */
       readonly waitingKubelets?: readonly NodeName[];
+      /** The peer URLs of the etcd members that the change leaves out. */
+      readonly omittedPeers?: readonly string[];
       /** The files that still contain an old address after the run. */
       readonly leftovers: readonly { readonly node: NodeName; readonly path: string }[];
     }
@@ -102,6 +105,8 @@ export interface RestartProxyStep extends OnApi, OneWay {
 export interface RequestedServing {
   /** A CSR is approved only if it requests no other name. */
   readonly names: readonly string[];
+  /** Absent in the plans of earlier releases. */
+  readonly identity?: NodeIdentity;
   readonly certificate: string;
   readonly authority: string;
   readonly endpoint: Endpoint;

@@ -9,6 +9,7 @@ import type {
   TlsFault,
 } from "../cluster/in-cluster.ts";
 import type { NamingReason, Workload } from "../cluster/workload.ts";
+import type { NodeIdentity } from "../pki/kubelet-csr.ts";
 import type { CsrObjection } from "../pki/kubelet-csr.ts";
 import type { Reason } from "../reason.ts";
 import type { ApiPlace } from "./stage.ts";
@@ -166,6 +167,8 @@ export interface ApproveCsrStep {
   readonly uid: string;
   readonly node: string;
   readonly names: readonly string[];
+  /** Set if the CSR passes the review only with this evidence. The run reviews it again without reading the nodes. */
+  readonly identity?: NodeIdentity;
 }
 
 export type RepairStep =

@@ -101,8 +101,18 @@ export type RunEvent =
   /** `name` is the new peer URL, the ConfigMap, the workload, the CSR or the node. */
   | {
       readonly type: "reconfigured";
-      readonly what: "member" | "object" | "proxy" | "stale-proxy" | "csr" | "stale-csr" | "kubelet";
+      readonly what:
+        | "member"
+        | "object"
+        | "proxy"
+        | "stale-proxy"
+        | "csr"
+        | "stale-csr"
+        | "kubelet"
+        | "learner"
+        | "skipped-proxy";
       readonly name: string;
+      readonly reason?: Reason;
     }
   | { readonly type: "swept"; readonly paths: readonly string[] }
   /** `staysDown` names a process that the rollback could not start. The rollback continues. */

@@ -1,6 +1,12 @@
 // Determines how to connect to a node's etcd member: endpoints, trusted CA and client identity.
 import { hasMatchingKey } from "../../checks/certificates/issuer-checks.ts";
-import { type AuthorityFacts, type Facts, type SlotFacts, findSigningAuthority } from "../../checks/facts.ts";
+import {
+  type AuthorityFacts,
+  type Facts,
+  type ObjectFacts,
+  type SlotFacts,
+  findSigningAuthority,
+} from "../../checks/facts.ts";
 import { formatAddress, type NodeName } from "../../model/address.ts";
 import { type Container, type LiveFacts, formatEndpointUrl } from "../../model/cluster/live.ts";
 import type { EtcdClient } from "../../model/cluster/quorum.ts";
@@ -33,6 +39,18 @@ export function etcdAccess(
     serverKeys:
       server.certificate.state === "present" ? [sha256Hex(server.certificate.value.leaf.spkiDer)] : [],
   };
+}
+
+/** Returns the files with which a run connects to the node's etcd member. */
+export function listEtcdAccessFiles(
+  facts: Facts,
+  { inventory: { etcd } }: LiveFacts,
+): readonly ObjectFacts[] {
+  const server = etcd && facts.slots.get(etcd.server);
+  const authority = server && findSigningAuthority(facts, server.slot);
+  // The stored client certificate is used if there is no CA key to sign a new one.
+  const client = authority && canSign(authority) ? undefined : facts.slots.get(etcd?.client ?? "");
+  return [...(authority?.objects ?? []), ...(client?.objects ?? [])];
 }
 
 /** Returns the connection details for an etcdctl command, or an empty object if no client certificate is stored. */

@@ -27,7 +27,7 @@ import { signingRefusals } from "../ca/signing-bundle.ts";
 import type { SignedInstall } from "../external-ca/match-signed-certificates.ts";
 import { isLost } from "../recreate/decide.ts";
 import { findRecreatedUser } from "../recreate/recreate.ts";
-import { canSign, etcdAccess } from "./etcd-access.ts";
+import { etcdAccess, listEtcdAccessFiles } from "./etcd-access.ts";
 import { failedUnitNotices } from "./left-behind.ts";
 import { loopbackNotices } from "./loopback.ts";
 import { findPodLogins } from "./mounted-copies.ts";
@@ -372,16 +372,8 @@ export function findAdminKubeconfig(outcome: PlannedNodeState): AdminKubeconfig 
 }
 
 function readsOf(outcome: PlannedNodeState): readonly ObjectFacts[] {
-  const { facts, live } = outcome;
-  const { etcd } = live.inventory;
-  const server = etcd && facts.slots.get(etcd.server);
-  const authority = server && findSigningAuthority(facts, server.slot);
-  // The stored client certificate is used if there is no CA key to sign a new one.
-  const isSigned = authority != null && canSign(authority);
-  const client = isSigned || !etcd || etcd.client === null ? undefined : facts.slots.get(etcd.client);
   return [
-    ...(authority?.objects ?? []),
-    ...(client?.objects ?? []),
+    ...listEtcdAccessFiles(outcome.facts, outcome.live),
     ...(findAdminKubeconfig(outcome)?.objects ?? []),
   ];
 }

@@ -1,6 +1,7 @@
 // Plans the steps of an address change that need the API: ConfigMaps, kube-proxy and the CSRs of kubelets. Pure.
 import { kubeletServerName } from "../../checks/certificates/kubelet-serving.ts";
 import { isSlotExpired, listLostAddresses } from "../../checks/facts.ts";
+import { findIssuedServing } from "../../checks/in-cluster/node-identities.ts";
 import { replaceHost } from "../../formats/hosts.ts";
 import type { NodeName } from "../../model/address.ts";
 import { distinct } from "../../model/distinct.ts";
@@ -13,9 +14,8 @@ import {
   proxyConfigKeys,
 } from "../../model/plan/reconfiguration.ts";
 import { toReplacements } from "./address-files.ts";
-import { listSanValues } from "./address-names.ts";
 import { buildConfigurePhase, buildEditConfigStep } from "./draft.ts";
-import { type ReconfigurationInput, findKubeletSetup } from "./input.ts";
+import { type ReconfigurationInput, extendIdentity, findKubeletSetup } from "./input.ts";
 import { planRequestedServing } from "./kubelet-steps.ts";
 import type { ResolvedChange } from "./resolve-change.ts";
 
@@ -23,21 +23,27 @@ export function requestsServing({ facts }: ReconfigurationInput, node: NodeName)
   return findKubeletSetup(facts, node)?.requestsServing === true;
 }
 
-/** A moved kubelet may request the names of its present certificate, with the new address in place of the old one. */
+/** A moved kubelet may request the names that the cluster CA last gave it, with the new address in place of the old one. */
 export function planKubeletSteps(
   input: ReconfigurationInput,
   all: readonly NodeMove[],
   apis: readonly ApiAccess[],
 ): ReadonlyMap<NodeName, AwaitKubeletStep> {
   const { facts } = input;
+  const servers = [...input.identities].flatMap(([node, { isControlPlane }]) => (isControlPlane ? node : []));
   return new Map(
     input.nodes.flatMap((one): readonly [NodeName, AwaitKubeletStep][] => {
       const { node } = one;
       const moves = all.filter((move) => move.node === node);
       if (moves.length === 0) return [];
-      const present = listSanValues(facts.slots.get(`${node}/${kubeletServerName}`));
+      const present = findIssuedServing(facts, node, servers)?.names ?? [];
       const names = [node, ...present.map((name) => replaceHost(name, moves)), ...moves.map(({ to }) => to)];
-      const serving = requestsServing(input, node) ? planRequestedServing(facts, one, names) : null;
+      const identity = extendIdentity(input, node, ({ confirmedNames }) =>
+        confirmedNames.map((name) => replaceHost(name, moves)),
+      );
+      const serving = requestsServing(input, node)
+        ? planRequestedServing(facts, one, { names, identity })
+        : null;
       return [
         [
           node,

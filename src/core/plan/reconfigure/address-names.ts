@@ -34,7 +34,11 @@ export function findRetiredHost(
     : host;
 }
 
-export function listSanValues(slot: SlotFacts | undefined): readonly string[] {
+export function listOldHosts(input: ReconfigurationInput, change: ResolvedChange): readonly string[] {
+  return [...change.moves.map(({ from }) => from), findRetiredHost(input, change) ?? []].flat();
+}
+
+function listSanValues(slot: SlotFacts | undefined): readonly string[] {
   return slot?.certificate.state === "present"
     ? subjectAltNames(slot.certificate.value.leaf).map(({ value }) => value)
     : [];

@@ -10,6 +10,7 @@ import type { EditConfigStep, Reconfiguration, SettingsEdit } from "../../model/
 import type { ClusterPlanInput } from "../common/arrange.ts";
 import { buildPhase } from "../common/build-phase.ts";
 import { digestOfPlan } from "../common/digest.ts";
+import { listEtcdAccessFiles } from "../common/etcd-access.ts";
 import { nodeOfStep } from "../common/file-phases.ts";
 import { buildGuards } from "../common/guards.ts";
 import type { FileEdit } from "../common/planned-write.ts";
@@ -66,7 +67,10 @@ export function draftReconfiguration(
   const { apis, reads } = findReadinessApis(facts, live, replacedSlots(plan));
   if (apis.length === 0) throw refuseReconfiguration("no-control-plane");
   const guarded = new Set(plan.guards.map(({ address }) => address));
-  const logins = buildGuards(facts, { changed: [], written: [], read: reads }).filter(
+  // A recovery also copies the data of members whose nodes do not change.
+  const members =
+    plan.nodes?.order === "outage" ? live.flatMap((one) => listEtcdAccessFiles(facts, one)) : [];
+  const logins = buildGuards(facts, { changed: [], written: [], read: [...reads, ...members] }).filter(
     ({ address }) => !guarded.has(address),
   );
   return {

@@ -5,7 +5,9 @@ import { editSettings } from "../../formats/settings-edit.ts";
 import type { NodeName } from "../../model/address.ts";
 import type { KubeletSetup } from "../../model/cluster/installation.ts";
 import type { LiveFacts, ProcessSlot } from "../../model/cluster/live.ts";
+import { distinct } from "../../model/distinct.ts";
 import { AppError, attempt, isAppError } from "../../model/errors.ts";
+import type { NodeIdentity } from "../../model/pki/kubelet-csr.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
 import type { SettingsEdit } from "../../model/plan/reconfiguration.ts";
 import type { Reason } from "../../model/reason.ts";
@@ -48,6 +50,7 @@ export interface ReconfigurationInput {
   readonly nodes: readonly ConfiguredNode[];
   /** The names and addresses in the API; null if it is down. */
   readonly names: CsrFacts | null;
+  readonly identities: ReadonlyMap<NodeName, NodeIdentity>;
   /** The nodes that are registered or in the cluster file, and were not read. */
   readonly otherNodes: readonly string[];
   /** Why the registered nodes could not be listed, so that `otherNodes` may be incomplete. */
@@ -78,6 +81,16 @@ export function findProcess(
 
 export function findKubeletSetup({ inventory }: Facts, node: NodeName): KubeletSetup | undefined {
   return inventory.nodes.find((one) => one.node === node)?.installation?.kubelet;
+}
+
+/** Returns a node's identity, extended by the names that the operator confirms with the command or its approval. */
+export function extendIdentity(
+  { identities }: ReconfigurationInput,
+  node: NodeName,
+  listAdded: (known: NodeIdentity) => readonly string[],
+): NodeIdentity {
+  const known = identities.get(node) ?? { confirmedNames: [], isControlPlane: false };
+  return { ...known, confirmedNames: distinct([...known.confirmedNames, ...listAdded(known)]) };
 }
 
 /** Returns the names and addresses in a Node object, or none if the API is down. */

@@ -14,13 +14,13 @@ import { type ConfiguredNode, findProcess } from "./input.ts";
 export function planRequestedServing(
   facts: Facts,
   node: ConfiguredNode,
-  names: readonly string[],
+  { names, identity }: Required<Pick<RequestedServing, "names" | "identity">>,
 ): RequestedServing | null {
   const endpoint = findProcess(node, "kubelet")?.endpoints[0]?.endpoint;
   const authority = facts.authorities.get(`${node.node}/${clusterCaName}`)?.slot.certificate;
   if (endpoint === undefined || authority === undefined) return null;
   const certificate = formatAddress(fileAddress(node.node, node.rotatedServing));
-  return { names: distinct(names), certificate, authority: formatAddress(authority), endpoint };
+  return { names: distinct(names), identity, certificate, authority: formatAddress(authority), endpoint };
 }
 
 /** Removes the kubelet's listener from what a restart verifies, because it has no certificate until its CSR is approved. */

@@ -32,9 +32,27 @@ export function listOldListeners(
       .flatMap(listServerPorts)
       .map((port): Endpoint => ({ scheme: "https", host: from, port, serverName: null })),
   );
+  return fromEachServer(nodes, old);
+}
+
+/** Returns the peer listeners of the members that a change leaves out. The others keep dialing them, and they may be originals. */
+export function listOmittedListeners(
+  nodes: readonly AddressedNode[],
+  peerUrls: readonly string[],
+): readonly NodeEndpoint[] {
+  return fromEachServer(
+    nodes,
+    peerUrls.flatMap((url) => tryParseEndpoint(url) ?? []),
+  );
+}
+
+function fromEachServer(
+  nodes: readonly AddressedNode[],
+  endpoints: readonly Endpoint[],
+): readonly NodeEndpoint[] {
   return nodes
     .filter((one) => listServerPorts(one).length > 0)
-    .flatMap(({ node }) => old.map((endpoint) => ({ node, endpoint })));
+    .flatMap(({ node }) => endpoints.map((endpoint) => ({ node, endpoint })));
 }
 
 function listServerPorts(node: AddressedNode): readonly number[] {

@@ -19,12 +19,20 @@ import {
   listWaitingKubelets,
 } from "./address-api.ts";
 import { listLeftovers, planAddressEdits } from "./address-files.ts";
-import { findRetiredHost, planSanChanges, requestSanChanges, withoutOldNames } from "./address-names.ts";
+import {
+  findRetiredHost,
+  listOldHosts,
+  planSanChanges,
+  requestSanChanges,
+  withoutOldNames,
+} from "./address-names.ts";
 import { orderAddressChange } from "./address-order.ts";
 import { type SettingsChange, completeReconfiguration, draftReconfiguration, mapNodeSteps } from "./draft.ts";
+import { keepsOldPeerUrls } from "./etcd-versions.ts";
 import { type ReconfigurationInput, findProcess, refuseReconfiguration } from "./input.ts";
 import { withKubeletSteps, withoutKubeletListener } from "./kubelet-steps.ts";
 import type { ResolvedChange } from "./resolve-change.ts";
+import { listMemberHosts } from "./resolve-members.ts";
 
 /** @throws AppError `refused`, `reconfiguration-refused` */
 export function planAddressChange(
@@ -77,9 +85,14 @@ export function planAddressChange(
     ...planReturn(input, pending, apis),
   );
 
-  const oldHosts = [...change.moves.map(({ from }) => from), retired ?? []].flat();
   const affectsAll = change.endpoint !== null || change.endpointNode !== null;
-  return completeReconfiguration(affectsAll ? withNodeListNotice(plan, input) : plan, phases, {
+  const notices = [
+    // This notice of a renewal counts the members in etcd's file, which `resolveMembers` examines more closely.
+    ...plan.notices.filter(({ code }) => code !== "members-not-in-plan"),
+    ...(affectsAll ? listNodeListNotices(input) : []),
+    ...listEtcdNotices(input, change),
+  ];
+  return completeReconfiguration({ ...plan, notices }, phases, {
     kind: "address",
     moves: change.moves,
     endpoint: change.endpoint,
@@ -87,13 +100,27 @@ export function planAddressChange(
     keptNames: distinct(sans.flatMap(({ kept }) => kept)),
     isRepeated: edits.length === 0 && sans.every(({ added }) => added.length === 0),
     waitingKubelets: listWaitingKubelets(input, change.moves),
-    leftovers: listLeftovers(input.nodes, edits, oldHosts),
+    leftovers: listLeftovers(input.nodes, edits, listOldHosts(input, change)),
+    ...(change.omittedMembers && { omittedPeers: change.omittedMembers.peerUrls }),
   });
 }
 
 /** The list can be unknown only during an outage, which a refusal would prolong. */
-function withNodeListNotice(plan: Plan, { nodeListFailure: reason }: ReconfigurationInput): Plan {
-  return reason ? { ...plan, notices: [...plan.notices, { code: "nodes-unknown", reason }] } : plan;
+function listNodeListNotices({ nodeListFailure: reason }: ReconfigurationInput): Plan["notices"] {
+  return reason ? [{ code: "nodes-unknown", reason }] : [];
+}
+
+function listEtcdNotices(
+  input: ReconfigurationInput,
+  { serverMoves, omittedMembers }: ResolvedChange,
+): Plan["notices"] {
+  const hosts = listMemberHosts(input, serverMoves);
+  const movesMember = hosts.some(({ node }) => serverMoves.some((move) => move.node === node));
+  const version = hosts.flatMap((host) => host.version ?? []).find(keepsOldPeerUrls);
+  return [
+    ...(omittedMembers ? [{ code: "members-omitted" as const, names: omittedMembers.names }] : []),
+    ...(movesMember && version !== undefined ? [{ code: "peer-urls-kept" as const, version }] : []),
+  ];
 }
 
 /** Returns a node's processes with the listeners that they have after the run. */

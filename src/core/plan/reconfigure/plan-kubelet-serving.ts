@@ -4,6 +4,7 @@ import { createNameCheck } from "../../checks/in-cluster/csr-names.ts";
 import { controllerManagerConsumer } from "../../checks/nodes/consumers.ts";
 import { isAtLeast } from "../../checks/restart/reloads.ts";
 import type { NodeName } from "../../model/address.ts";
+import type { NodeIdentity } from "../../model/pki/kubelet-csr.ts";
 import type { Plan } from "../../model/plan/plan.ts";
 import type { AwaitKubeletStep } from "../../model/plan/reconfiguration.ts";
 import { toClusterInput } from "../renew/build.ts";
@@ -17,6 +18,7 @@ import {
 import {
   type ConfiguredNode,
   type ReconfigurationInput,
+  extendIdentity,
   findKubeletSetup,
   findProcess,
   listReportedNames,
@@ -37,8 +39,12 @@ export function planKubeletServing(input: ReconfigurationInput, isReviewed: bool
   requireAllNodes(input);
   const nodes = input.nodes.filter((node) => findProcess(node, "kubelet") !== undefined);
   checkSigners(input);
-  checkNames(input, nodes);
-  if (!isReviewed) for (const node of nodes) requireOwnNames(input, node);
+  const reviewed = new Map(nodes.map((one) => [one.node, identify(input, one, true)]));
+  checkNames({ ...input, identities: reviewed }, nodes, "name-refused");
+  if (!isReviewed) {
+    checkNames(input, nodes, "name-needs-review");
+    for (const node of nodes) requireOwnNames(input, node);
+  }
   const clusterInput = {
     ...toClusterInput(frame),
     takesSnapshot: false,
@@ -52,7 +58,10 @@ export function planKubeletServing(input: ReconfigurationInput, isReviewed: bool
   const steps = new Map(
     nodes.map((one): [NodeName, AwaitKubeletStep] => {
       const { node } = one;
-      const serving = planRequestedServing(facts, one, listReportedNames(input, node));
+      const serving = planRequestedServing(facts, one, {
+        names: listReportedNames(input, node),
+        identity: identify(input, one, isReviewed),
+      });
       if (serving === null) throw refuseReconfiguration("not-kubeadm", node);
       return [
         node,
@@ -96,22 +105,38 @@ function checkSigners({ facts }: ReconfigurationInput): void {
   if (unable) throw refuseReconfiguration("no-signer", unable.node);
 }
 
+/**
+ * A self-signed certificate confirms nothing, and the cluster file has one address for a node. An operator who reads the plan
+ * confirms the others with which a control-plane node is configured. Its interfaces do not count, because they may hold a virtual IP.
+ */
+function identify(
+  input: ReconfigurationInput,
+  { node, nodeIps, serverAddresses }: ConfiguredNode,
+  isReviewed: boolean,
+): NodeIdentity {
+  return extendIdentity(input, node, ({ isControlPlane }) =>
+    isReviewed && isControlPlane ? [...nodeIps, ...serverAddresses] : [],
+  );
+}
+
 /** A kubelet requests the names in its Node object, so they can be reviewed before it gives up its present certificate. */
-function checkNames({ names }: ReconfigurationInput, nodes: readonly ConfiguredNode[]): void {
+function checkNames(
+  { names, identities }: ReconfigurationInput,
+  nodes: readonly ConfiguredNode[],
+  why: "name-refused" | "name-needs-review",
+): void {
   if (names?.nodes == null || names.services === null) throw refuseReconfiguration("api-down");
-  const servers = nodes.filter((node) => findProcess(node, "kube-apiserver")).map(({ node }) => node);
-  const apiServerHostnames = [...(names.apiServerHostnames ?? []), ...servers];
   const checkName = createNameCheck({
     ...names,
     nodes: names.nodes,
     services: names.services,
-    apiServerHostnames,
+    identities,
   });
   for (const { node } of nodes) {
     const registered = names.nodes.find(({ name }) => name === node);
     if (registered === undefined) throw refuseReconfiguration("not-registered", node);
     const refused = registered.addresses.find(({ address }) => checkName(registered, address) !== null);
-    if (refused) throw refuseReconfiguration("name-refused", node, refused.address);
+    if (refused) throw refuseReconfiguration(why, node, refused.address);
   }
 }
 

@@ -17,6 +17,7 @@ import {
   listReportedNames,
 } from "./input.ts";
 import { type EndpointRequest, listEndpoints, resolveEndpoint } from "./resolve-endpoint.ts";
+import { type Membership, resolveMembers } from "./resolve-members.ts";
 
 export interface AddressRequest {
   readonly moves: readonly Replacement[];
@@ -32,6 +33,7 @@ export interface ResolvedChange {
   readonly endpointNode: NodeName | null;
   /** Empty unless too few etcd members keep their address to form a quorum. */
   readonly redirects: readonly Redirect[];
+  readonly omittedMembers: Membership["omitted"];
 }
 
 /** @throws AppError `reconfiguration-refused` */
@@ -52,13 +54,20 @@ export function resolveChange(input: ReconfigurationInput, request: AddressReque
   const endpointHosts = new Set(listEndpoints(input).map(toEndpointHost));
   const endpointNode = serverMoves.find(({ from }) => endpointHosts.has(from))?.node ?? null;
   if (endpoint !== null || endpointNode !== null) requireAllNodes(input);
-  if (serverMoves.length > 0 || endpoint !== null) checkComplete(input);
+  const membership = serverMoves.length > 0 || endpoint !== null ? checkComplete(input, serverMoves) : null;
   for (const node of nodes) {
     const lost = listEtcdHosts(node).find((host) => !node.heldAddresses.includes(replaceHost(host, moves)));
     if (lost !== undefined) throw refuseReconfiguration("also-moved", node.node, lost);
   }
   if (serverMoves.length > 0) checkManualEdits(input, moves);
-  return { moves, serverMoves, endpoint, endpointNode, redirects: planRedirects(input, serverMoves) };
+  return {
+    moves,
+    serverMoves,
+    endpoint,
+    endpointNode,
+    redirects: membership ? planRedirects(input, serverMoves, membership) : [],
+    omittedMembers: membership?.omitted ?? null,
+  };
 }
 
 /** Refuses what a manual repair may have left: a second manifest, or a member whose peers still dial its old address. */
@@ -121,21 +130,23 @@ function mayBeOldAddress(
   return !isEndpoint || findAddressChanges(facts, own.node).some(([former]) => former === from);
 }
 
-/** Requires every control-plane node, because the certificates and the manifests of each may have to change. */
-function checkComplete({ nodes, names, frame }: ReconfigurationInput): void {
-  const members = nodes.flatMap(({ live }) => live.inventory.etcd?.members ?? []);
+/** Requires the control-plane nodes, whose certificates and manifests may have to change. Returns null if etcd is external. */
+function checkComplete(input: ReconfigurationInput, moves: readonly NodeMove[]): Membership | null {
+  const { nodes, names, frame } = input;
+  if (nodes.some(({ live }) => live.inventory.etcd !== null)) return resolveMembers(input, moves);
   const servers = nodes.filter((node) => findProcess(node, "kube-apiserver"));
   // With an external etcd and no API, only a cluster file says how many there are.
   const lacksServers = names
     ? names.apiServerAddresses.length > servers.length
     : frame.clusterInput === undefined;
-  if (members.length > 0 ? Math.max(...members) > members.length : lacksServers)
-    throw refuseReconfiguration("nodes-missing");
+  if (lacksServers) throw refuseReconfiguration("nodes-missing");
+  return null;
 }
 
 function planRedirects(
   { facts, frame, nodes }: ReconfigurationInput,
   moves: readonly NodeMove[],
+  { voters }: Membership,
 ): readonly Redirect[] {
   const { order, members } = buildPlanCluster(facts, toClusterInput(frame));
   const redirects = moves.flatMap(({ node, from, to }) =>
@@ -145,7 +156,9 @@ function planRedirects(
       .map((port) => ({ from, to, port })),
   );
   const staying = members.filter(({ node }) => moves.every((move) => move.node !== node));
-  return order === "outage" && members.length > 1 && staying.length < quorumSize(members.length)
+  return order === "outage" &&
+    members.length > 1 &&
+    staying.length < quorumSize(Math.max(members.length, voters))
     ? redirects
     : [];
 }

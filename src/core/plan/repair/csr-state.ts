@@ -33,6 +33,7 @@ export function readCsrState(
 
 /** Reviews a CSR again. Returns true if it passes, and requests the names that the operator approved. */
 export function passesReview(step: ApproveCsrStep, facts: CsrFacts): boolean {
-  const review = reviewKubeletCsrs(facts).find(({ uid }) => uid === step.uid);
+  const identities = new Map(step.identity && [[step.node, step.identity]]);
+  const review = reviewKubeletCsrs({ ...facts, identities }).find(({ uid }) => uid === step.uid);
   return review?.objection === null && review.node === step.node && review.names.join() === step.names.join();
 }

@@ -268,13 +268,18 @@ function planCsrs(targets: readonly RepairTarget[], facts: InClusterFacts): Plan
     ),
     ({ name }) => name,
   );
+  // Earlier releases reject a step with an identity, so it is stored only where the review depends on it.
+  const unaided = selected.length === 0 ? [] : reviewKubeletCsrs({ ...facts.csrs, identities: new Map() });
+  const dependent = new Set(unaided.flatMap(({ uid, objection }) => (objection === null ? [] : uid)));
   return {
     refusals,
-    steps: selected.flatMap(({ name, uid, node, names, objection }) =>
-      objection === null && node !== null
-        ? [{ kind: "approve-csr", id: `approve/${name}`, name, uid, node, names }]
-        : [],
-    ),
+    steps: selected.flatMap(({ name, uid, node, names, objection }) => {
+      if (objection !== null || node === null) return [];
+      const identity = dependent.has(uid) && facts.csrs.identities?.get(node);
+      return [
+        { kind: "approve-csr", id: `approve/${name}`, name, uid, node, names, ...(identity && { identity }) },
+      ];
+    }),
     skippedCsrs: selected.flatMap(({ name, objection }) => (objection === null ? [] : [{ name, objection }])),
   };
 }

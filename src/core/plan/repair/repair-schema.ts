@@ -103,6 +103,9 @@ function buildSchema(): v.GenericSchema {
       uid,
       node: v.string(),
       names: v.array(v.string()),
+      identity: v.optional(
+        v.strictObject({ confirmedNames: v.array(v.string()), isControlPlane: v.boolean() }),
+      ),
     }),
   ]);
   const field = v.strictObject({ pointer: v.string(), sha256: v.nullable(v.string()) });

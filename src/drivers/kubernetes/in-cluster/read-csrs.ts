@@ -12,7 +12,7 @@ import { parseDataObject } from "../resources/data-objects.ts";
 import { allAddresses, parseEndpoints } from "../resources/endpoints.ts";
 import { parseLease } from "../resources/leases.ts";
 import { parseNode } from "../resources/nodes.ts";
-import { listServiceAddresses, parseService } from "../resources/services.ts";
+import { parseServiceAddresses } from "../resources/services.ts";
 import { type ApiReader, withApiReader } from "./api-reader.ts";
 
 export const noCsrs: CsrFacts = {
@@ -126,11 +126,6 @@ export function parsePendingCsr(item: Json): PendingCsr | null {
 function parseNodeAddresses(item: Json): NodeAddresses {
   const { name, addresses } = parseNode(item);
   return { name, addresses };
-}
-
-function parseServiceAddresses(item: Json): NonNullable<CsrFacts["services"]>[number] {
-  const service = parseService(item);
-  return { ...service.metadata, addresses: listServiceAddresses(service) };
 }
 
 /** Returns the servers in a kubeconfig. kubeadm's `cluster-info` has a cluster without a name, which `parseKubeconfig` rejects. */

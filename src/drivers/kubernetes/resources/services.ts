@@ -1,5 +1,6 @@
 // Parses and reads Services.
 import type { IService } from "kubernetes-models/v1/Service";
+import type { ServiceAddresses } from "../../../core/checks/in-cluster/facts.ts";
 import type { KubeClient, KubeRequestOptions } from "../client/client.ts";
 import * as s from "./schema.ts";
 
@@ -35,16 +36,16 @@ export async function readService(
   return item && parseService(item);
 }
 
-/** Returns the IP addresses and external names of a Service. */
-export function listServiceAddresses({ spec, status }: Service): readonly string[] {
+export function parseServiceAddresses(item: unknown): ServiceAddresses {
+  const { metadata, spec, status } = parseService(item);
   const balancers = status.loadBalancer.ingress.flatMap(({ ip, hostname }) => [ip, hostname]);
-  const all = [
-    spec.clusterIP,
-    spec.clusterIPs,
-    spec.externalIPs,
-    spec.externalName,
-    spec.loadBalancerIP,
-    balancers,
-  ];
-  return [...new Set(all.flat())].filter((one) => one !== "" && one !== "None");
+  return {
+    ...metadata,
+    clusterIps: toHosts([spec.clusterIP, ...spec.clusterIPs]),
+    externalHosts: toHosts([...spec.externalIPs, spec.externalName, spec.loadBalancerIP, ...balancers]),
+  };
+}
+
+function toHosts(values: readonly string[]): readonly string[] {
+  return [...new Set(values)].filter((one) => one !== "" && one !== "None");
 }

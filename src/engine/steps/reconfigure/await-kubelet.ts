@@ -85,13 +85,13 @@ async function readCertificates({ ports }: RunContext, address: string): Promise
 async function approveRequest(
   context: RunContext,
   step: AwaitKubeletStep,
-  { names }: RequestedServing,
+  { names, identity }: RequestedServing,
 ): Promise<Reason | null> {
   const [api, node] = [currentApi(context), nodeOf(context, step.id)];
   const facts = await api.readCsrs();
-  // Before 1.26, the API does not say which nodes run its servers.
-  const apiServerHostnames = [...(facts.apiServerHostnames ?? []), ...step.apis.map((server) => server.node)];
-  const own = reviewKubeletCsrs({ ...facts, apiServerHostnames }).filter((review) => review.node === node);
+  const isControlPlane = step.apis.some((server) => server.node === node);
+  const identities = new Map([[node, identity ?? { confirmedNames: [], isControlPlane }]]);
+  const own = reviewKubeletCsrs({ ...facts, identities }).filter((review) => review.node === node);
   // A kubelet may request the address in its Node object before it updates that. Unless denied, it then waits for 15 minutes.
   for (const review of own)
     if (

@@ -4,9 +4,10 @@ import { readPointer } from "../../../core/codec/json-fields.ts";
 import { type NodeName, fileAddress } from "../../../core/model/address.ts";
 import type { Pod } from "../../../core/model/cluster/pod.ts";
 import { formatWorkload } from "../../../core/model/cluster/workload.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import { type RestartProxyStep, proxyConfigKeys } from "../../../core/model/plan/reconfiguration.ts";
-import { type Reason, matchReason } from "../../../core/model/reason.ts";
+import { type Reason, makeReason, matchReason } from "../../../core/model/reason.ts";
 import { listNodeSteps } from "../../../core/plan/common/steps.ts";
 import { type RunContext, currentRunView, checkSignal } from "../../run/run-context.ts";
 import { currentApi } from "../api/current-api.ts";
@@ -40,7 +41,12 @@ async function restartProxy(
     const all = (await currentApi(connected).listPods()).pods.filter(
       ({ workload }) => formatWorkload(workload) === proxyName,
     );
-    if (all[0] === undefined) return null;
+    if (all[0] === undefined) {
+      // A cluster that has the ConfigMap uses kube-proxy, so its pods are being replaced.
+      if (currentRunView(context).rollback !== null && findReconfigured(context, step) !== null)
+        reportSkipped(context, nodes);
+      return null;
+    }
     if (findReconfigured(context, step) !== null) {
       const stale = await awaitConfig(
         connected,
@@ -97,9 +103,31 @@ async function restartInRollback(
   step: RestartProxyStep,
   nodes: readonly NodeName[],
 ): Promise<void> {
-  const reason = await restartProxy(context, step, nodes);
-  const stale = reason && matchReason(reason, "volume-stale");
+  const reason = await restartProxy(context, step, nodes).catch((error: unknown) => {
+    if (isAppError(error)) reportSkipped(context, nodes, toFailureReason(error));
+    throw error;
+  });
+  if (reason === null) return;
+  const stale = matchReason(reason, "volume-stale");
   if (stale) context.emit({ type: "reconfigured", what: "stale-proxy", name: stale.node });
+  else reportSkipped(context, nodes, reason);
+}
+
+function reportSkipped(context: RunContext, nodes: readonly NodeName[], reason?: Reason): void {
+  context.emit({
+    type: "reconfigured",
+    what: "skipped-proxy",
+    name: nodes.join(", "),
+    ...(reason && { reason }),
+  });
+}
+
+/** kube-proxy can return to a node's old address only after the operator has restored that address. */
+function reportStranded(context: RunContext, step: RestartProxyStep): void {
+  const change = context.plan.reconfiguration;
+  if (change?.kind !== "address" || step.isForRollback || !currentRunView(context).allStaged) return;
+  for (const { node, from, hasLeft } of change.moves)
+    if (hasLeft) reportSkipped(context, [node], makeReason("address-gone", { name: from }));
 }
 
 async function prepareUndo(context: RunContext, steps: readonly RestartProxyStep[]): Promise<PreparedUndo> {
@@ -108,6 +136,7 @@ async function prepareUndo(context: RunContext, steps: readonly RestartProxyStep
     at: step.id,
     async run() {
       await restartInRollback(context, step, findReconfigured(context, step) ?? []);
+      reportStranded(context, step);
       await context.journal.append({ type: "undone", step: step.id, sha256: "restarted" });
     },
   }));

@@ -138,7 +138,7 @@ function updateThrough(
   return withEtcd(context, access, async (target) => {
     const listed = await etcd.listPeers(target, context.signal);
     if ("failure" in listed) return listed.failure;
-    for (const { id, peerUrls } of listed.peers) {
+    for (const { id, peerUrls, isLearner } of listed.peers) {
       const wanted = distinct(peerUrls.map((url) => replaceHosts(url, moves)));
       if (wanted.join() === peerUrls.join()) continue;
       if (!isBegun(context, step)) {
@@ -147,6 +147,8 @@ function updateThrough(
       }
       await context.lock.fence(node);
       context.memory.liveTouched = true;
+      // The planner refuses a learner that it can recognize. Stopping here would prolong an outage.
+      if (isLearner) context.emit({ type: "reconfigured", what: "learner", name: wanted.join(", ") });
       const failure = await etcd.updatePeer(target, { id, peerUrls: wanted }, context.signal);
       if (failure !== null) return failure;
       context.emit({ type: "reconfigured", what: "member", name: wanted.join(", ") });

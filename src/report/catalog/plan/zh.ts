@@ -136,6 +136,19 @@ export const plan: typeof english = {
       `kube-apiserver 启动时会在内存中生成回环证书，其中最早的将于 ${date(n.notAfter)} 过期，早于新证书：请在此之前再次重启 API 服务器`,
     "nodes-unknown": (n) =>
       `无法从 etcd 数据库列出集群的节点（${n.reason}）；不在此计划中的节点将继续使用旧端点`,
+    "secondary-address": (n) =>
+      `从 ${n.node} 移除 ${n.from} ${n.reason ? `可能同时删除 ${n.to}（检查失败：${n.reason}）` : `会同时删除 ${n.to}`}；请先在该节点上设置内核参数 net.ipv4.conf.all.promote_secondaries=1`,
+    "plugin-pods": (n) => `移除旧地址之后，请重启网络插件的以下 Pod：${n.pods.join("、")}`,
+    "plugin-annotations": (n) =>
+      `以下注解包含旧地址；网络插件重启后仍未改变的，请手动更新：${n.references.join("、")}`,
+    "plugin-settings": (n) =>
+      `网络插件的以下配置包含旧地址；移除该地址之前，请更新配置并重启它的所有 Pod：${n.references.join("、")}`,
+    "plugin-unknown": (n) =>
+      `无法在网络插件的配置中查找旧地址（${n.reason ?? "API 不可用"}）；变更完成后，请加上 --dry-run 重新执行命令`,
+    "members-omitted": (n) =>
+      `以下 etcd 成员被跳过：${n.names.join("、")}；变更完成后，请移除 etcd 成员列表中已损毁的成员`,
+    "peer-urls-kept": (n) =>
+      `etcd ${n.version} 会在数据库文件中保留旧的成员地址，etcd 3.6 将使用这些地址，并可能失去法定人数：升级到 3.6 之前，请先把每个成员升级到最新的 3.5（至少 3.5.20）`,
     "budgets-unknown": (n) =>
       `无法读取 Pod 干扰预算（${n.reason}），重启可能违反预算；遵守预算需要 pods/eviction 的 create 权限`,
     "nodes-skipped": (n) => `无法连接、暂不处理：${n.nodes.join("、")}；之后用同一命令在这些节点上续期`,

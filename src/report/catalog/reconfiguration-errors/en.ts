@@ -46,11 +46,16 @@ export const reconfigurationErrorsWords = {
           "original-running": `another machine presents a certificate of this cluster at ${name}, reachable from ${node}: these nodes seem to be copies, and would disturb the running originals`,
           "original-unknown": `cannot tell from ${node} whether an original of these nodes still runs at ${name}: the connection was not refused, but no certificate could be read${reason && ` (${reason})`}`,
           "endpoint-of-original": `${name} leads from ${node} to an API server that has this cluster's CA but runs on none of these nodes: the kubelets would report to the original cluster`,
-          "no-redirect": `etcd has no quorum, and ${node} cannot redirect its connections to ${name}`,
+          "no-redirect": `etcd has no quorum, and ${node} cannot redirect its connections to ${name}${reason && ` (${reason})`}`,
           "endpoint-unreachable": `${name} does not lead from ${node} to this cluster's API servers`,
           "api-down": "the nodes and Services could not be read from the API",
           "serving-configured": `${name} on ${node} already decides the kubelet's serving certificate`,
           "name-refused": `${node} would request a certificate for ${name}, which belongs to another node, a Service or the API server`,
+          "name-needs-review": `${node} would request a certificate for ${name}, which a Service or the API server also uses and only the node's own settings confirm`,
+          "member-needed": `etcd cannot form a quorum without these members: ${node}`,
+          "member-removable": `these etcd members can be left out only of a recovery, but etcd may have a quorum: ${node}`,
+          "member-running": `an etcd member that is left out may still run at ${name}, reachable from ${node}`,
+          "member-learner": `the etcd member on ${node} is a learner: it serves no API server, and etcd before 3.5.31 and 3.6.12 would list it as a voter after the change`,
           "no-signer": `the controller-manager on ${node} signs no CSRs`,
           "not-registered": `the cluster has no node named ${node}`,
         })[why],
@@ -61,7 +66,7 @@ export const reconfigurationErrorsWords = {
         "reconfigure-no-control-plane":
           "repeat the command with -f and a cluster file that includes the control-plane nodes",
         "reconfigure-nodes-missing":
-          "repeat the command with -f and a cluster file that lists every node at its present address; --skip-unreachable leaves out workers",
+          "repeat the command with -f and a cluster file that lists every node at its present address; --skip-unreachable leaves out workers, and lost etcd members in a recovery",
         "reconfigure-not-editable":
           "make this edit yourself, restart the process that reads it, and repeat the command",
         "reconfigure-not-restartable":
@@ -89,14 +94,23 @@ export const reconfigurationErrorsWords = {
         "reconfigure-endpoint-of-original":
           "do not change the original's load balancer; give the copies their own endpoint, with --endpoint or in their /etc/hosts, and block their traffic to this one; then repeat the command",
         "reconfigure-no-redirect":
-          "install iptables and iproute2 there, and add a route to these addresses; nothing has to respond at them",
+          "install iptables (or iptables-nft), its kernel modules (kernel-modules-extra on RHEL 10) and iproute2 there, and add a route to these addresses; nothing has to respond at them",
         "reconfigure-endpoint-unreachable":
           "set up the load balancer and its DNS name first, with TLS passed through, and keep the old endpoint until the change is done",
         "reconfigure-api-down": "repair the problems that verify reports, then repeat the command",
         "reconfigure-serving-configured":
           "remove its certificate and key settings, or --rotate-server-certificates, then repeat the command",
         "reconfigure-name-refused":
-          "find out why the node reports this name; correct its host name or --node-ip",
+          "if this is the node's own address, set it as its address in the cluster file; otherwise correct its host name or --node-ip",
+        "reconfigure-name-needs-review": "repeat the command without --yes, and review the names in the plan",
+        "reconfigure-member-needed":
+          "add their nodes to the cluster file at their present addresses; if they are lost, restore etcd from a snapshot",
+        "reconfigure-member-removable":
+          "restore access to their nodes, or remove lost members with etcdctl member remove; then repeat the command",
+        "reconfigure-member-running":
+          "include its node, or stop that member; if these nodes are copies, block their traffic to it instead; then repeat the command",
+        "reconfigure-member-learner":
+          "promote or remove it with etcdctl; without a quorum, stop it, omit its node from the cluster file and the command, and add --skip-unreachable",
         "reconfigure-no-signer": "with an external CA, have that CA sign the certificates of the kubelets",
         "reconfigure-not-registered":
           "list the node under its Kubernetes name, or remove it from the cluster file",

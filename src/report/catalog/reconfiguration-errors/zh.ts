@@ -43,11 +43,16 @@ export const reconfigurationErrorsWords: Translation<typeof englishWords> = {
           "original-running": `另一台机器在 ${name} 上提供本集群的证书，且可从 ${node} 访问：这些节点可能是克隆机，会干扰仍在运行的原机器`,
           "original-unknown": `无法从 ${node} 判断原机器是否仍在 ${name} 上运行：连接未被拒绝，但未能读取证书${reason && `（${reason}）`}`,
           "endpoint-of-original": `从 ${node} 访问 ${name} 时，到达的 API 服务器使用本集群的 CA，却不在这些节点上：kubelet 会向原集群上报状态`,
-          "no-redirect": `etcd 没有法定人数，且 ${node} 无法重定向发往 ${name} 的连接`,
+          "no-redirect": `etcd 没有法定人数，且 ${node} 无法重定向发往 ${name} 的连接${reason && `（${reason}）`}`,
           "endpoint-unreachable": `从 ${node} 无法通过 ${name} 访问本集群的 API 服务器`,
           "api-down": "无法从 API 读取节点和 Service",
           "serving-configured": `${node} 上的 ${name} 已指定 kubelet 的服务端证书`,
           "name-refused": `${node} 将为 ${name} 申请证书，但该名称属于其他节点、Service 或 API 服务器`,
+          "name-needs-review": `${node} 将为 ${name} 申请证书，但 Service 或 API 服务器也在使用它，且只有该节点自己的配置能确认它`,
+          "member-needed": `缺少以下成员时，etcd 无法达到法定人数：${node}`,
+          "member-removable": `只有故障恢复才能跳过以下 etcd 成员，但 etcd 可能仍有法定人数：${node}`,
+          "member-running": `被跳过的 etcd 成员可能仍在 ${name} 运行，且可从 ${node} 访问`,
+          "member-learner": `${node} 上的 etcd 成员是 learner：它无法为 API 服务器提供服务，且 3.5.31 和 3.6.12 之前的 etcd 会在变更后把它列为投票成员`,
           "no-signer": `${node} 上的 controller-manager 不签发 CSR`,
           "not-registered": `集群中没有名为 ${node} 的节点`,
         })[why],
@@ -56,7 +61,7 @@ export const reconfigurationErrorsWords: Translation<typeof englishWords> = {
         "reconfigure-not-kubeadm": "请使用安装该集群的工具进行变更",
         "reconfigure-no-control-plane": "请用 -f 指定包含控制平面节点的集群文件，再次执行",
         "reconfigure-nodes-missing":
-          "请用 -f 指定集群文件再次执行，文件须列出所有节点的当前地址；--skip-unreachable 可跳过工作节点",
+          "用 -f 指定按当前地址列出所有节点的集群文件，重新执行命令；--skip-unreachable 可跳过工作节点，故障恢复时还可跳过已损毁的 etcd 成员",
         "reconfigure-not-editable": "请手动修改，重启读取它的进程，然后再次执行",
         "reconfigure-not-restartable": "请先修复 verify 报告的该节点的问题，然后再次执行",
         "reconfigure-address-not-held": "请先把该地址添加到节点的网卡上；负载均衡器的地址请使用 --endpoint",
@@ -78,13 +83,23 @@ export const reconfigurationErrorsWords: Translation<typeof englishWords> = {
         "reconfigure-endpoint-of-original":
           "不要修改原集群的负载均衡器；通过 --endpoint 或克隆机的 /etc/hosts 为克隆机指定独立的端点，并阻断它们到该端点的流量；然后再次执行该命令",
         "reconfigure-no-redirect":
-          "请在该节点安装 iptables 和 iproute2，并添加到这些地址的路由；这些地址无需可达",
+          "在该节点上安装 iptables（或 iptables-nft）及其内核模块（RHEL 10 上为 kernel-modules-extra）和 iproute2，并添加到这些地址的路由；这些地址无需有响应",
         "reconfigure-endpoint-unreachable":
           "请先配置负载均衡器（TLS 透传）及其域名，并保留旧端点直到变更完成",
         "reconfigure-api-down": "请先修复 verify 报告的问题，然后再次执行",
         "reconfigure-serving-configured":
           "请删除其中的证书和私钥设置或 --rotate-server-certificates，然后再次执行",
-        "reconfigure-name-refused": "请查明节点为何上报该名称，并更正其主机名或 --node-ip",
+        "reconfigure-name-refused":
+          "如果这是该节点自己的地址，请将其写入集群文件中该节点的 address；否则请更正其主机名或 --node-ip",
+        "reconfigure-name-needs-review": "去掉 --yes 重新执行命令，并审核计划中的名称",
+        "reconfigure-member-needed":
+          "把它们的节点以当前地址写入集群文件；如果它们已经损毁，请从快照恢复 etcd",
+        "reconfigure-member-removable":
+          "恢复对这些节点的访问，或用 etcdctl member remove 移除已损毁的成员，然后重新执行命令",
+        "reconfigure-member-running":
+          "纳入它的节点，或停止该成员；如果这些节点是克隆机，则应阻断它们到该成员的流量；然后重新执行命令",
+        "reconfigure-member-learner":
+          "用 etcdctl 提升或移除它；没有法定人数时，请停止它，从集群文件和命令中去掉该节点，并加上 --skip-unreachable",
         "reconfigure-no-signer": "使用外部 CA 时，请由该 CA 签发 kubelet 的证书",
         "reconfigure-not-registered": "请使用节点在 Kubernetes 中的名称，或将其从集群文件中删除",
       },

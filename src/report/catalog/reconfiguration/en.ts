@@ -25,6 +25,8 @@ export const reconfiguration = {
   outside: {
     nodes: "load balancer backends, DNS, firewalls, NO_PROXY, clients of etcd, and the cluster file",
     plugin: "the network plugin: restart its pods on the moved nodes",
+    pluginLater:
+      "the network plugin: restart its pods on the moved nodes after you remove the old addresses, or it may select them again",
     clients:
       "the server in kubeconfigs outside the nodes, and in a network plugin that connects without kube-proxy",
   },
@@ -34,6 +36,10 @@ export const reconfiguration = {
     proxy: (name: string) => `restarted ${name}`,
     "stale-proxy": (node: string) =>
       `warning: kube-proxy was not restarted, because the kubelet on ${node} has not loaded the restored ConfigMap; restart that kubelet, and then the DaemonSet kube-system/kube-proxy`,
+    "skipped-proxy": (nodes: string, reason?: string) =>
+      `warning: the rollback has not completed the restart of kube-proxy on ${nodes}${reason ? ` (${reason})` : ""}; restart the DaemonSet kube-system/kube-proxy once the old addresses work`,
+    learner: (url: string) =>
+      `warning: the etcd member ${url} is a learner; etcd before 3.5.31 and 3.6.12 lists it as a voter after this update although it cannot vote, so remove it and join its node again`,
     csr: (name: string) => `approved ${name}`,
     "stale-csr": (name: string) => `denied ${name}, which requests the old address`,
     kubelet: (name: string) => `verified the kubelet on ${name}`,

@@ -25,6 +25,7 @@ export const reconfiguration: typeof english = {
   outside: {
     nodes: "负载均衡器的后端、DNS、防火墙、NO_PROXY、etcd 的客户端和集群文件",
     plugin: "网络插件：重启它在已迁移节点上的 Pod",
+    pluginLater: "网络插件：移除旧地址之后，再重启它在已迁移节点上的 Pod，否则它可能再次选中旧地址",
     clients: "节点之外的 kubeconfig，以及不经 kube-proxy 连接的网络插件中的服务器地址",
   },
   progress: {
@@ -33,6 +34,10 @@ export const reconfiguration: typeof english = {
     proxy: (name) => `已重启 ${name}`,
     "stale-proxy": (node) =>
       `警告：${node} 上的 kubelet 尚未加载恢复后的配置，因此未重启 kube-proxy；请先重启该 kubelet，再重启 kube-system/kube-proxy`,
+    "skipped-proxy": (nodes, reason) =>
+      `警告：回滚未完成 ${nodes} 上 kube-proxy 的重启${reason ? `（${reason}）` : ""}；请在旧地址恢复可用后重启 kube-system/kube-proxy`,
+    learner: (url) =>
+      `警告：etcd 成员 ${url} 是 learner；3.5.31 和 3.6.12 之前的 etcd 会在此次更新后把它列为投票成员，但它无法投票，请移除它并重新加入该节点`,
     csr: (name) => `已批准 ${name}`,
     "stale-csr": (name) => `已拒绝申请旧地址的 ${name}`,
     kubelet: (name) => `已验证 ${name} 上的 kubelet`,

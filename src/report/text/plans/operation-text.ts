@@ -91,7 +91,7 @@ function reconfigurationText(plan: Plan, change: Reconfiguration, wording: Wordi
     verb: change.kind === "address" ? "change-address" : "csr migrate-kubelets",
     plan: (options) => renderReconfigurationPlan(plan, change, options),
     closed: (run) => [words.closed(run, repeatCommand(change, tool))],
-    succeeded: (run) => describeReconfigurationResult(change, run, tool, lang),
+    succeeded: (run) => describeReconfigurationResult({ change, notices: plan.notices }, run, tool, lang),
     rollbackPreview: (_, impact) => previewReconfigurationRollback(change, impact, lang),
     rolledBack: (run, down) => [
       words.rolledBack(run),

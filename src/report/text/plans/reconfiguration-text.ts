@@ -2,14 +2,17 @@
 import { distinct } from "../../../core/model/distinct.ts";
 import { groupBy } from "../../../core/model/group-by.ts";
 import { parseAddress } from "../../../core/model/parse-address.ts";
+import { isAddressNotice } from "../../../core/model/plan/address-notice.ts";
 import type { Plan, Step } from "../../../core/model/plan/plan.ts";
 import type { Reconfiguration } from "../../../core/model/plan/reconfiguration.ts";
 import type { RollbackImpact } from "../../../core/model/run/rollback-impact.ts";
 import type { RunId } from "../../../core/model/run/run-state.ts";
 import { allSteps, listNodeSteps, listRestartSteps } from "../../../core/plan/common/steps.ts";
 import { changeAddressCommand } from "../../commands/change-address.ts";
+import { prepareForDisplay } from "../../display-data.ts";
 import { safeData, safeText } from "../../escape.ts";
 import type { Language } from "../../language.ts";
+import { messageForCode } from "../../message-for-code.ts";
 import { type Messages, messagesFor } from "../../messages.ts";
 import { type Tool, toolCommand } from "../../tool-command.ts";
 import { filterRestartSteps, restartedProcessNames } from "./plan-summary.ts";
@@ -143,7 +146,9 @@ function describeLeftovers(
     ...[...groupBy(leftovers, ({ path }) => path)].map(
       ([path, own]) => path + text.onNodes(own.map(({ node }) => node).join(text.comma)),
     ),
-    ...(moves.length > 0 ? [words.outside.nodes, words.outside.plugin] : []),
+    ...(moves.length > 0
+      ? [words.outside.nodes, words.outside[moves.every(({ hasLeft }) => hasLeft) ? "plugin" : "pluginLater"]]
+      : []),
     words.outside.clients,
   ];
   return [words.notChanged, ...items.map((item) => `  - ${item}`)];
@@ -167,7 +172,7 @@ function describeSkipped(
 }
 
 export function describeReconfigurationResult(
-  change: Reconfiguration,
+  { change, notices }: Pick<Plan, "notices"> & { readonly change: Reconfiguration },
   run: RunId,
   tool: Tool,
   lang: Language,
@@ -187,6 +192,9 @@ export function describeReconfigurationResult(
     words.undo(tool(`rollback ${run}`)),
     words.done[change.kind](run),
     ...(address ? describeLeftovers(address, messages) : [words.approveRenewals(tool("csr approve"))]),
+    ...notices
+      .filter(isAddressNotice)
+      .map((notice) => `  - ${messageForCode(prepareForDisplay(notice, lang), messages.plan.notices)}`),
     ...describeSkipped(change, tool, messages),
     ...next,
     ...(next.length === 0 || (address?.isRepeated === true && !waiting)

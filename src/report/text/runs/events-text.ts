@@ -111,7 +111,13 @@ function linesOf(
     case "undone":
       return [];
     case "reconfigured":
-      return labelled("configure", messagesFor(lang).reconfiguration.progress[event.what](event.name));
+      return labelled(
+        "configure",
+        messagesFor(lang).reconfiguration.progress[event.what](
+          event.name,
+          event.reason && reasonText(event.reason, lang),
+        ),
+      );
     case "repair":
       return labelled(repairLabel(event, state), repairEventLine(event, lang));
     case "snapshot-taken": {

@@ -17,8 +17,9 @@ function cluster(pending: readonly PendingCsr[], changes: Partial<CsrFacts> = {}
     pending,
     nodes: [m1, w1, w2],
     services: [
-      { namespace: "default", name: "kubernetes", addresses: ["10.96.0.1"] },
-      { namespace: "shop", name: "policy", addresses: ["10.96.0.7", "lb.example.com"] },
+      { namespace: "default", name: "kubernetes", clusterIps: ["10.96.0.1"], externalHosts: [] },
+      { namespace: "shop", name: "policy", clusterIps: ["10.96.0.7"], externalHosts: ["lb.example.com"] },
+      { namespace: "edge", name: "ingress", clusterIps: [], externalHosts: ["10.0.0.50", "10.96.0.7"] },
     ],
     endpointHosts: ["api.example.com", "10.0.0.100", "[2001:db8::100]"],
     apiServerAddresses: ["10.0.0.1", "192.168.0.1"],
@@ -167,6 +168,58 @@ describe("the address of an API server", () => {
       });
     },
   );
+});
+
+describe("a confirmed name", () => {
+  /** Reviews a request of the node n1 for a name that it reports. */
+  function review(
+    name: string,
+    confirmedNames: readonly string[],
+    { isControlPlane = false, of = "n1" } = {},
+  ) {
+    const identities = new Map([[of, { confirmedNames, isControlPlane }]]);
+    return (
+      objectionTo(makeCsr("n1", [name]), { nodes: [m1, w2, makeNode("n1", name)], identities })?.code ?? null
+    );
+  }
+
+  it.each(["10.0.0.50", "lb.example.com", "policy", "policy.shop"])(
+    "may be shared with a Service: %s",
+    (name) => {
+      expect(review(name, [name.toUpperCase()])).toBeNull();
+      expect(review(name, [], { isControlPlane: true })).toBe("name-of-service");
+      expect(review(name, [name], { of: "w2" })).toBe("name-of-service");
+    },
+  );
+
+  it("may be in the API server's certificate only for a control-plane node", () => {
+    const name = "2001:db8::100";
+    expect(review(name, [name], { isControlPlane: true })).toBeNull();
+    expect(review(name, [name])).toBe("name-of-api");
+    expect(review(name, [], { isControlPlane: true })).toBe("name-of-api");
+  });
+
+  it.each([
+    ["10.96.0.7", "name-of-service"],
+    ["policy.shop.svc", "name-of-service"],
+    ["future.shop.svc.cluster.local", "name-of-service"],
+    ["10.96.0.1", "name-of-api"],
+    ["kubernetes", "name-of-api"],
+    ["127.0.0.1", "name-of-api"],
+    ["10.0.0.1", "name-of-other-node"],
+    ["w2", "name-of-other-node"],
+  ])("is still rejected if it is %s", (name, code) => {
+    expect(review(name, [name], { isControlPlane: true })).toBe(code);
+  });
+
+  it("is accepted for a control-plane node whose Lease has only its short host name", () => {
+    const name = "m1.example.com";
+    const csr = makeCsr(name, [name, "10.0.0.1"]);
+    const facts = { nodes: [makeNode(name, "10.0.0.1")], endpointHosts: [name] };
+    const identities = new Map([[name, { confirmedNames: [name], isControlPlane: true }]]);
+    expect(objectionTo(csr, facts)?.code).toBe("name-of-api");
+    expect(objectionTo(csr, { ...facts, identities })).toBeNull();
+  });
 });
 
 function summarize(pending: readonly PendingCsr[]) {
