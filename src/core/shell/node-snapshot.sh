@@ -12,9 +12,6 @@ describe() {
   echo
 }
 
-# Prints the two meta pages from standard input, and the rest of the $pages pages of $page bytes from the database.
-content() { cat && range $((2 * page)) $(((pages - 2) * page)); }
-
 checksum() { if command -v cksum >/dev/null 2>&1; then cksum; else digest; fi; }
 
 unhex() {
@@ -30,14 +27,18 @@ with_trailer() {
   { trailer=$(cat "$new" >&3 & digest <"$new" && wait "$!"); } 3>&1 && [ -f "$new" ] && unhex "$trailer" | tee -a "$new"
 }
 
+# Copies $pages pages of $page bytes, and replaces the two meta pages with standard input.
 save() {
+  meta=$(base64)
   make_run_directory
   rm -f "$file".*new
-  written=$(content | tee "$new" | checksum)
+  written=$(head -c $((pages * page)) "$db" | tee "$new" | checksum)
   describe || fail "$db cannot be read"
   sync "$new" &
   syncing=$!
   [ "$written" = "$(checksum <"$new")" ] || fail "$new differs"
+  echo "$meta" | base64 -d 1<>"$new"
+  [ "$meta" = "$(head -c $((2 * page)) "$new" | base64)" ] || fail "$new differs"
   whole=$(with_trailer | digest) || fail "$new cannot be read"
   wait "$syncing" && sync "$new" || fail "$new cannot be synced"
   echo "saved $whole $(stat -c %s "$new")"

@@ -9,6 +9,8 @@ import { errnoOf } from "../system/errno.ts";
 import type { SnapshotSink } from "./verified-snapshot.ts";
 
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_RDWR } = constants;
+/** Syncing in the background leaves little to write when the transfer ends. */
+const syncEveryBytes = 32 * 2 ** 20;
 
 export interface SnapshotFile extends SnapshotSink {
   close(): Promise<void>;
@@ -17,11 +19,22 @@ export interface SnapshotFile extends SnapshotSink {
 /** Creates a snapshot file, which must not exist yet. @throws AppError store-write-failed, as do `write` and `sync` */
 export async function createSnapshotFile(path: string): Promise<SnapshotFile> {
   const file = await attempt(path, "create", () => open(path, O_CREAT | O_EXCL | O_NOFOLLOW | O_RDWR, 0o600));
+  let unsyncedBytes = 0;
+  let syncing = Promise.resolve();
   return {
     name: path,
-    write: (bytes) => attempt(path, "write", () => file.writeFile(bytes)),
+    async write(bytes) {
+      await attempt(path, "write", () => file.writeFile(bytes));
+      unsyncedBytes += bytes.length;
+      if (unsyncedBytes < syncEveryBytes) return;
+      unsyncedBytes = 0;
+      syncing = syncing.then(() => file.datasync());
+      // Linux reports a write error only once, so `sync` throws this one.
+      syncing.catch(() => {});
+    },
     sync: () =>
       attempt(path, "fsync", async () => {
+        await syncing;
         await file.sync();
         await syncDirectoryAt(dirname(path));
       }),
@@ -51,8 +64,8 @@ export async function moveIntoPlace(from: string, to: string): Promise<void> {
 }
 
 async function* readFrom(path: string, file: FileHandle): AsyncGenerator<Uint8Array> {
+  const buffer = Buffer.allocUnsafe(2 ** 22);
   for (let position = 0; ;) {
-    const buffer = Buffer.allocUnsafe(2 ** 20);
     const at = position;
     const { bytesRead } = await attempt(path, "read-back", () => file.read(buffer, 0, buffer.length, at));
     if (bytesRead === 0) return;

@@ -1,5 +1,5 @@
 // Stores a streamed etcd snapshot, and verifies it both as received and as stored.
-import { createHash } from "node:crypto";
+import { createCipheriv, createHash, randomBytes } from "node:crypto";
 import { Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { Progress } from "../../core/model/activity.ts";
@@ -15,7 +15,7 @@ const bufferBytes = 4 * 2 ** 20;
 /** The size of the SHA-256 that etcd appends to a snapshot (etcd server/etcdserver/api/v3rpc/maintenance.go, Snapshot). */
 export const trailerBytes = 32;
 
-/** The destination of a snapshot, usually a file. Calls to `write` never overlap. */
+/** The destination of a snapshot, usually a file. Calls to `write` never overlap. Both sides may reuse their buffers. */
 export interface SnapshotSink {
   /** The name used in errors. */
   readonly name: string;
@@ -51,6 +51,8 @@ export async function writeVerifiedSnapshot(
 ): Promise<SnapshotReceipt> {
   const revisionAtLeast = await revisionOf(etcd, options);
   const received = startCheck(etcd.endpoint);
+  const key = randomBytes(16);
+  const [written, stored] = [startChecksum(key), startChecksum(key)];
   async function* receive(): AsyncGenerator<Uint8Array> {
     for await (const blob of etcd.snapshot(options)) {
       received.add(blob);
@@ -58,31 +60,59 @@ export async function writeVerifiedSnapshot(
       yield blob;
     }
   }
-  await pipeline(receive, toWritable(sink));
-  const expected = received.finish().sha256;
+  await pipeline(
+    receive,
+    toWritable((bytes) => {
+      written.add(bytes);
+      return sink.write(bytes);
+    }),
+  );
+  const receipt = { ...received.finish(), revisionAtLeast };
   await sink.sync();
+  const readBack = async (into: Pick<SnapshotCheck, "add">): Promise<void> => {
+    for await (const chunk of sink.readBack()) {
+      options.signal?.throwIfAborted();
+      into.add(chunk);
+    }
+  };
+  await readBack(stored);
+  if (stored.finish().equals(written.finish())) return receipt;
+  // Read it again to describe the damage.
   const check = startCheck(sink.name);
-  for await (const chunk of sink.readBack()) {
-    options.signal?.throwIfAborted();
-    check.add(chunk);
-  }
-  const found = check.finish();
-  if (found.sha256 !== expected) {
-    throw damaged(
-      sink.name,
-      "read-back-differs",
-      makeReason("value-differs", { found: found.sha256, expected }),
-    );
-  }
-  return { ...found, revisionAtLeast };
+  await readBack(check);
+  const detail = makeReason("value-differs", { found: check.finish().sha256, expected: receipt.sha256 });
+  throw damaged(sink.name, "read-back-differs", detail);
 }
 
-/** Combines the chunks that arrive during one write into the next. */
-function toWritable(sink: SnapshotSink): Writable {
+/** Starts a GMAC (NIST SP 800-38D), which is far cheaper than a second SHA-256. It is only compared, and encrypts nothing. */
+function startChecksum(key: Uint8Array): { add(chunk: Uint8Array): void; finish(): Buffer } {
+  const gmac = createCipheriv("aes-128-gcm", key, Buffer.alloc(12));
+  return {
+    add: (chunk) => void gmac.setAAD(chunk),
+    finish() {
+      gmac.final();
+      return gmac.getAuthTag();
+    },
+  };
+}
+
+/** Collects small chunks into large writes. It reuses one buffer, because large allocations trigger full garbage collections. */
+function toWritable(write: SnapshotSink["write"]): Writable {
+  const batch = Buffer.allocUnsafe(2 ** 20);
+  let size = 0;
+  async function add(chunk: Uint8Array): Promise<void> {
+    for (let at = 0; at < chunk.length;) {
+      const part = chunk.subarray(at, at + batch.length - size);
+      batch.set(part, size);
+      at += part.length;
+      size = (size + part.length) % batch.length;
+      if (size === 0) await write(batch);
+    }
+  }
   return new Writable({
     highWaterMark: bufferBytes,
-    writev: (chunks: readonly { chunk: Uint8Array }[], done) =>
-      void sink.write(Buffer.concat(chunks.map(({ chunk }) => chunk))).then(() => done(), done),
+    write: (chunk: Uint8Array, _, done) => void add(chunk).then(() => done(), done),
+    final: (done) => void write(batch.subarray(0, size)).then(() => done(), done),
   });
 }
 

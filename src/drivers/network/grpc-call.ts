@@ -31,7 +31,10 @@ export function startSession(
   const scheme = target.kind === "tls" ? "https" : "http";
   const http2 = connect(`${scheme}://${formatAuthorityHeader(target)}`, {
     createConnection: () => socket,
-    settings: { enablePush: false, ...(windowBytes && { initialWindowSize: windowBytes }) },
+    settings: {
+      enablePush: false,
+      ...(windowBytes && { initialWindowSize: windowBytes, maxFrameSize: 2 ** 20 }),
+    },
   });
   // The setting applies only to streams. The connection has a separate window (RFC 9113, section 6.9.2).
   if (windowBytes) http2.once("connect", () => http2.destroyed || http2.setLocalWindowSize(windowBytes));

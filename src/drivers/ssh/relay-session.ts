@@ -47,6 +47,8 @@ export function openRelaySession(
 ): RelaySession {
   const streams = new Map<number, Stream>();
   let received: Buffer = Buffer.alloc(0);
+  /** The rest of a data message. It is delivered as it arrives, so that large transfers are not copied. */
+  const incomplete = { id: 0, bytes: 0 };
   let count = 0;
 
   function send(kind: "O" | "D" | "C" | "P" | "R", id: number, body: Buffer = Buffer.alloc(0)): void {
@@ -78,17 +80,21 @@ export function openRelaySession(
   }
 
   stdout.on("data", (chunk: Buffer) => {
-    received = Buffer.concat([received, chunk]);
+    const continued = Math.min(incomplete.bytes, chunk.length);
+    if (continued > 0) handle("D", incomplete.id, chunk.subarray(0, continued));
+    incomplete.bytes -= continued;
+    received = received.length === 0 ? chunk.subarray(continued) : Buffer.concat([received, chunk]);
     while (received.length >= headerBytes) {
       const end = headerBytes + received.readUInt32BE(5);
       // Another program has written to the session. Text never starts a valid length.
-      if (end > maxUnreadBytes) stdout.destroy();
-      if (received.length < end) return;
-      handle(
-        received.toString("latin1", 0, 1),
-        received.readUInt32BE(1),
-        received.subarray(headerBytes, end),
-      );
+      if (end > maxUnreadBytes) {
+        stdout.destroy();
+        return;
+      }
+      const [kind, id] = [received.toString("latin1", 0, 1), received.readUInt32BE(1)];
+      if (received.length < end && kind !== "D") return;
+      Object.assign(incomplete, { id, bytes: Math.max(0, end - received.length) });
+      handle(kind, id, received.subarray(headerBytes, end));
       received = received.subarray(end);
     }
   });
