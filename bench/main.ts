@@ -1,11 +1,12 @@
 // The command line of `npm run bench`. The usage is at the top of docs/development/benchmarks.md.
 import { writeFileSync } from "node:fs";
 import { cpus, release } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
 import { measureBrowser } from "./parts/browser.ts";
 import { measureCluster, measureMesh } from "./parts/cluster.ts";
 import { measureDaemon } from "./parts/daemon.ts";
+import { openDistantParts } from "./parts/distant.ts";
 import { measureCheck, measureFiles } from "./parts/files.ts";
 import { measureHosts } from "./parts/hosts.ts";
 import { measureInCluster } from "./parts/in-cluster.ts";
@@ -32,10 +33,17 @@ import { pagePath, root } from "./support/paths.ts";
 /** Measures one part. Returns null if this machine lacks a prerequisite. */
 type Measure<T> = (options: { readonly isDryRun: boolean }) => T | null | Promise<T | null>;
 
+const distant = openDistantParts();
+/** Matches the parts that measure the package, which has its own Node.js. */
+const packagedParts = /^(?:recover|distant|load)-/;
+
 const parts: { readonly [Name in PartName]: Measure<PartData[Name]> } = {
   "recover-one": () => measureCluster("recover-one"),
   "recover-three": () => measureCluster("recover-three"),
   "recover-mesh": measureMesh,
+  "distant-plan": () => distant.measure("distant-plan"),
+  "distant-snapshot": () => distant.measure("distant-snapshot"),
+  "distant-recover": () => distant.measure("distant-recover"),
   "load-all": () => measureCluster("load-all"),
   "load-authority": () => measureCluster("load-authority"),
   "load-rotate": () => measureCluster("load-rotate"),
@@ -57,20 +65,24 @@ const parts: { readonly [Name in PartName]: Measure<PartData[Name]> } = {
   "scan-cpu": measureScanCpu,
 };
 
-function describeMachine(): string {
+function describeMachine(name: PartName): string {
   const cores = `${cpus().length} cores (${cpus()[0]?.model.trim() ?? "unknown"})`;
-  return `${cores}, Linux ${release()}, Node.js ${process.versions.node}, ${new Date().toISOString().slice(0, 10)}`;
+  const runtime = packagedParts.test(name)
+    ? basename(process.env["PERENNIAL_E2E_PACKAGE"] ?? "")
+    : `Node.js ${process.versions.node}`;
+  return `${cores}, Linux ${release()}, ${runtime}, ${new Date().toISOString().slice(0, 10)}`;
 }
 
 /** Measures a part and records it at once, so that a later failure does not lose it. */
 async function measurePart(name: PartName, isDryRun: boolean): Promise<void> {
+  if (!name.startsWith("distant-")) await distant.close();
   console.log(`Measuring ${name}`);
   const data = await parts[name]({ isDryRun });
   if (data === null) {
     console.log(`Skipped ${name}: a prerequisite is missing. Any recorded result is kept.`);
     return;
   }
-  const measured: Results = { [name]: { on: describeMachine(), data } };
+  const measured: Results = { [name]: { on: describeMachine(name), data } };
   console.log(renderSections(measured).join("\n"));
   if (isDryRun) return;
   writeResults({ ...readResults(), ...measured });
@@ -105,7 +117,9 @@ async function main(): Promise<void> {
     await measurePart(name, values["dry-run"] === true);
 }
 
-main().catch((error: unknown) => {
-  console.error(error);
-  process.exitCode = 1;
-});
+main()
+  .finally(() => distant.close())
+  .catch((error: unknown) => {
+    console.error(error);
+    process.exitCode = 1;
+  });

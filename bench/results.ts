@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import type { BrowserResult } from "./parts/browser.ts";
 import type { DaemonResult } from "./parts/daemon.ts";
+import type { DistantResult } from "./parts/distant.ts";
 import type { CheckResult, FilesResult } from "./parts/files.ts";
 import type { HostsResult } from "./parts/hosts.ts";
 import type { LabResult } from "./parts/lab.ts";
@@ -22,6 +23,9 @@ export interface PartData {
   readonly "recover-one": readonly RecoveryRound[];
   readonly "recover-three": readonly RecoveryRound[];
   readonly "recover-mesh": MeshResult;
+  readonly "distant-plan": DistantResult;
+  readonly "distant-snapshot": DistantResult;
+  readonly "distant-recover": DistantResult;
   readonly "load-all": readonly LoadRound[];
   readonly "load-authority": readonly LoadRound[];
   readonly "load-rotate": readonly LoadRound[];
@@ -50,6 +54,9 @@ export const partNames: readonly PartName[] = [
   "recover-one",
   "recover-three",
   "recover-mesh",
+  "distant-plan",
+  "distant-snapshot",
+  "distant-recover",
   "load-all",
   "load-authority",
   "load-rotate",

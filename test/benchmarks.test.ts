@@ -44,6 +44,34 @@ describe("the benchmarks", () => {
     expect(renderSections({ "rotate-hosts": { on: "", data } }).join("\n")).toContain(verdicts);
   });
 
+  const toDistant = (...series: readonly (readonly [latencyMs: number, ...perennialMs: number[]])[]) => ({
+    on: "",
+    data: {
+      version: "",
+      databaseBytes: 0,
+      series: series.map(([latencyMs, ...times]) => ({
+        latencyMs,
+        rounds: times.map((perennialMs) => ({ perennialMs, baselineMs: 1000 })),
+      })),
+    },
+  });
+
+  it.each([
+    [14_000, "| **20.0** | <= 20: met |"],
+    [14_400, "| **21.0** | <= 20: **missed** |"],
+  ])("derive the round trips from the median of %i ms", (ms, cells) => {
+    const measured = toDistant([200, 9000, 6000, 5000], [600, 30_000, 13_000, ms]);
+    expect(renderSections({ "distant-plan": measured }).join("\n")).toContain(cells);
+  });
+
+  it("compare the median over a slow link with the target of each job", () => {
+    const measured = toDistant([100, 500, 9000, 700]);
+    expect(renderSections({ "distant-snapshot": measured }).join("\n")).toContain("**0.70x** | <= 1.5x: met");
+    expect(renderSections({ "distant-recover": measured }).join("\n")).toContain(
+      "**0.70x** | <= 0.6x: **missed**",
+    );
+  });
+
   it("count failed writes, gaps and unhealthy members within a period", () => {
     const load: Load = {
       members: ["m1", "m2"],

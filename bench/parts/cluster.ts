@@ -1,13 +1,15 @@
 // Measures recovery and maintenance on a real cluster. Requires root and the programs that `npm run test:e2e` installs.
-import { addFetchedProgramsToPath, locateProgram } from "../../scripts/programs.mjs";
 import { type PartData, readResults } from "../results.ts";
+import { canStartCluster } from "../support/can-start-cluster.ts";
 import { runWorker } from "../support/commands.ts";
+import { usePackage } from "../support/package.ts";
 import { roundsFor } from "../support/timing.ts";
 
 type ClusterPart = "recover-one" | "recover-three" | "load-all" | "load-authority" | "load-rotate";
 
 export function measureCluster<Name extends ClusterPart>(name: Name): PartData[Name] | null {
   if (!canStartCluster()) return null;
+  usePackage();
   const method = process.env["PERENNIAL_BENCH_METHOD"] ?? "";
   const rounds = runWorker("cluster", [name, String(roundsFor("CLUSTER", 3)), method]) as unknown[];
   const recorded: readonly unknown[] =
@@ -16,14 +18,7 @@ export function measureCluster<Name extends ClusterPart>(name: Name): PartData[N
 }
 
 export function measureMesh(): PartData["recover-mesh"] | null {
-  return canStartCluster()
-    ? (runWorker("mesh", [String(roundsFor("CLUSTER", 3))]) as PartData["recover-mesh"])
-    : null;
-}
-
-function canStartCluster(): boolean {
-  addFetchedProgramsToPath();
-  return (
-    process.geteuid?.() === 0 && (Boolean(process.env["HA_DIR"]) || locateProgram("kubernetes") !== null)
-  );
+  if (!canStartCluster()) return null;
+  usePackage();
+  return runWorker("mesh", [String(roundsFor("CLUSTER", 3))]) as PartData["recover-mesh"];
 }

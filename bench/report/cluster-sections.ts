@@ -2,7 +2,7 @@
 import { median } from "../support/comparison.ts";
 import type { LoadRound, Method, RecoveryRound } from "../workers/cluster.ts";
 import type { MeshResult } from "../workers/mesh.ts";
-import { type Section, table, verdict } from "./table.ts";
+import { formatSeconds, type Section, table, verdict } from "./table.ts";
 
 type Milestone = "readyMs" | "writesMs" | "leadersMs";
 
@@ -40,7 +40,8 @@ export function oneNodeRecoverySection(rounds: readonly RecoveryRound[]): Sectio
 export function threeNodeRecoverySection(rounds: readonly RecoveryRound[]): Section {
   return recoverySection(rounds, {
     title: "Recovery of three control-plane nodes and a worker",
-    state: "the leaf certificates have expired while the processes were running",
+    state:
+      "the leaf certificates have expired while the processes were running, and all nodes allow SSH forwarding",
     rows: [
       {
         label: "writes through the load balancer succeed consistently",
@@ -69,6 +70,7 @@ function recoverySection(rounds: readonly RecoveryRound[], { title, state, rows,
         formatSeconds(manualMs),
         formatSeconds(ownMs),
         `${maxRatio.toFixed(2)}x`,
+        formatRatio([median(ownMs)], manualMs, maxRatio),
         formatRatio(ownMs, manualMs, maxRatio),
       ];
     });
@@ -78,12 +80,13 @@ function recoverySection(rounds: readonly RecoveryRound[], { title, state, rows,
       "",
       formatSeconds(own.map(({ endMs }) => endMs)),
       `at most ${exit.maxMs / 1000} s after ${exit.label}`,
+      "",
       `${formatSeconds([delayMs])} s, ${verdict(delayMs <= exit.maxMs)}`,
     ];
     return [
       "",
       ...table(
-        ["Time until", "Manual (s)", `${methodLabels[method]} (s)`, "Target", "Result"],
+        ["Time until", "Manual (s)", `${methodLabels[method]} (s)`, "Target", "Median round", "Worst round"],
         [...milestones, exitRow],
       ),
     ];
@@ -93,7 +96,7 @@ function recoverySection(rounds: readonly RecoveryRound[], { title, state, rows,
     lines: [
       `kubeadm ${listVersions(rounds)}, after \`ha.sh expire\`: ${state}. Perennial runs \`renew --yes\`.`,
       "The manual procedure is `kubeadm certs renew all`, killing the control-plane containers and restarting the kubelet, on all control-plane nodes in parallel.",
-      "Times are seconds since the start of the command, one per round. The result compares Perennial's worst round with the median manual round.",
+      "Times are seconds since the start of the command, one per round. The last two columns compare Perennial's rounds with the median manual round.",
       ...results,
     ],
   };
@@ -161,8 +164,4 @@ function formatRatio(own: readonly number[], baseline: readonly number[], maxRat
 
 function listVersions(rounds: readonly { readonly version: string }[]): string {
   return [...new Set(rounds.map(({ version }) => version))].join(", ");
-}
-
-function formatSeconds(times: readonly number[]): string {
-  return times.map((ms) => (ms / 1000).toFixed(1)).join(", ");
 }

@@ -24,6 +24,7 @@ import {
   scansSection,
   scrapeSection,
 } from "./daemon-sections.ts";
+import { distantPlanSection, distantRecoverySection, distantSnapshotSection } from "./distant-sections.ts";
 import { largeClusterSection, rotateHostsSection } from "./scale-sections.ts";
 import { type Section, table } from "./table.ts";
 
@@ -31,6 +32,9 @@ const sections: { readonly [Name in PartName]: (data: PartData[Name]) => Section
   "recover-one": oneNodeRecoverySection,
   "recover-three": threeNodeRecoverySection,
   "recover-mesh": meshSection,
+  "distant-plan": distantPlanSection,
+  "distant-snapshot": distantSnapshotSection,
+  "distant-recover": distantRecoverySection,
   "load-all": (rounds) => maintenanceSection("`renew --all`", rounds),
   "load-authority": (rounds) => maintenanceSection("`renew --ca` for all three CAs", rounds),
   "load-rotate": (rounds) => maintenanceSection("`rotate all --finish`", rounds),
@@ -63,6 +67,7 @@ const introduction = [
   "    npm run bench -- --page               # regenerate this page without measuring",
   "",
   `The parts are ${partNames.map((name) => `\`${name}\``).join(", ")}. A part is skipped if its prerequisites are missing.`,
+  "A part has a section below once it has been recorded. Consecutive `distant-*` parts share one cluster.",
   "",
   ...table(
     ["Variable", "Purpose"],
@@ -81,17 +86,21 @@ const introduction = [
       ],
       [
         "`HA_DIR`",
-        "A running [test cluster](../../test/e2e/cluster/README.md) for the `recover-*` and `load-*` parts.",
+        "A running [test cluster](../../test/e2e/cluster/README.md) for the `recover-*`, `distant-*` and `load-*` parts.",
+      ],
+      [
+        "`PERENNIAL_E2E_PACKAGE`",
+        "The package that those parts measure. By default, it is built from the checkout.",
       ],
       [
         "`PERENNIAL_BENCH_<NAME>_COUNTS`",
-        "The sizes for `SCANS` (default `100,1000`), `SCAN_CPU` (`20`), `ROTATE_HOSTS` (`20,200`) or `LARGE_CLUSTER` (`500,5000`).",
+        "The sizes for `SCANS` (default `100,1000`), `SCAN_CPU` (`20`), `DISTANT` (`400` MiB in etcd), `ROTATE_HOSTS` (`20,200`) or `LARGE_CLUSTER` (`500,5000`).",
       ],
       [
         "`PERENNIAL_BENCH_METHOD`",
-        "Limits the cluster parts to some of `perennial` (on a node), `workstation`, `release` and `manual`, separated by commas.",
+        "Limits the `recover-*` and `load-*` parts to some of `perennial` (on a node), `workstation` and `manual`, separated by commas.",
       ],
-      ["`PERENNIAL_BENCH_APPEND=1`", "Adds the cluster rounds to the recorded ones."],
+      ["`PERENNIAL_BENCH_APPEND=1`", "Adds their rounds to the recorded ones."],
     ],
   ),
   "",
@@ -99,7 +108,7 @@ const introduction = [
   "A ratio is Perennial's time divided by the baseline's, as the median over the rounds unless a table shows the worst one. Lower is better, except for parsing.",
   "",
   "All nodes of a test cluster share the machine's cores. A manual recovery mostly waits for the kubelet and for leases, whereas Perennial's time is mostly CPU time, so its ratio is worse on slow or busy cores.",
-  "It also depends on Node.js: version 24, which the packages include, generates RSA keys several times faster than version 20. Each section names the processor and the version.",
+  "It also depends on Node.js: version 24, which the packages include, generates RSA keys several times faster than version 20. Each section names the processor, and the version or the package.",
   "",
 ];
 

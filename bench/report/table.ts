@@ -63,6 +63,10 @@ export function verdict(isMet: boolean): string {
   return isMet ? "met" : "**missed**";
 }
 
+export function formatSeconds(times: readonly number[]): string {
+  return times.map((ms) => (ms / 1000).toFixed(1)).join(", ");
+}
+
 export function formatCount(count: number): string {
   return count.toLocaleString("en-US");
 }

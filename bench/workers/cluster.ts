@@ -2,12 +2,14 @@
 // Arguments: PART ROUNDS [METHOD,...]
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { type Cluster, startCluster } from "../../test/e2e/cluster/cluster.ts";
 import { describeLoad } from "../../test/e2e/cluster/load-report.ts";
-import { type RecoveryTimes, recoveryTimes, type Sample } from "../../test/e2e/cluster/timeline.ts";
+import type { RecoveryTimes } from "../../test/e2e/cluster/timeline.ts";
 import { perennial } from "../../test/e2e/cluster/workstation.ts";
+import { allowForwarding } from "../support/allow-forwarding.ts";
+import { installedProgram } from "../support/package.ts";
 import { sumCpuSeconds } from "../support/process-usage.ts";
+import { manualProcedure, measureRecovery, quickChecks } from "../support/recovery.ts";
 import { createTimedLog } from "../support/timed-log.ts";
 
 /** `perennial` runs on m1, and `workstation` outside the nodes. */
@@ -31,23 +33,7 @@ export interface LoadRound extends Round {
   readonly cpuMs?: number;
 }
 
-/** The control plane must work for this long before a recovery counts as complete. */
-const stableMs = 10_000;
-const recoveryTimeoutMs = 300_000;
 const clusterFile = "/root/bench/cluster.yaml";
-const quickChecks = "leaf certificate|serves the stored|manifests|data written|business pods";
-
-const restartControlPlane = `for name in etcd kube-apiserver kube-controller-manager kube-scheduler; do
-  for id in $(ctr -n k8s.io containers ls -q "labels.\\"io.kubernetes.container.name\\"==$name"); do
-    ctr -n k8s.io tasks kill -s KILL "$id" || true
-  done
-done
-systemctl restart kubelet`;
-const manualProcedure = `set -e
-kubeadm certs renew all
-${restartControlPlane}
-cp /etc/kubernetes/admin.conf /root/.kube/config`;
-
 interface Part {
   readonly masters: number;
   readonly methods: readonly Method[];
@@ -70,35 +56,16 @@ const parts: Readonly<Record<string, Part>> = {
 
 function runPerennial(cluster: Cluster, method: Method, command: string): Promise<string> {
   const onLine = createTimedLog();
-  if (method !== "perennial") return perennial(cluster, `${command} --yes`, { onLine });
+  if (method !== "perennial")
+    return perennial(cluster, `${command} --yes`, { onLine, program: installedProgram(cluster) });
   const target = cluster.nodes.length > 1 ? `-f ${clusterFile}` : "";
   return cluster.exec("m1", `perennial ${command} --yes ${target}`, { onLine });
 }
 
-async function measureRecovery(cluster: Cluster, method: Method): Promise<RecoveryTimes & { endMs: number }> {
-  await cluster.expire();
-  // An API server that keeps its connection to etcd stays ready. Restarted with expired certificates, it crashes.
-  if (cluster.nodes.length === 1) await cluster.exec("m1", `${restartControlPlane}\nsleep 20`);
-  const samples: Sample[] = [];
-  const observer = cluster.start(["observe"], { onLine: (line) => samples.push(JSON.parse(line) as Sample) });
-  try {
-    await waitFor("the first failed write", () => samples.find(({ probe, ok }) => probe === "write" && !ok));
-    const startedAt = Date.now();
-    await (method === "manual"
-      ? Promise.all(cluster.controlPlane.map((host) => cluster.exec(host, manualProcedure)))
-      : runPerennial(cluster, method, "renew"));
-    const endMs = Date.now() - startedAt;
-    const times = await waitFor("the recovery", () => {
-      const found = recoveryTimes(samples, startedAt);
-      if (found === null) return undefined;
-      const latestMs = Math.max(found.readyMs, found.writesMs, found.leadersMs, endMs);
-      return Date.now() - startedAt > latestMs + stableMs ? found : undefined;
-    });
-    await cluster.prove({ only: quickChecks });
-    return { ...times, endMs };
-  } finally {
-    await observer.stop();
-  }
+function recover(cluster: Cluster, method: Method): Promise<unknown> {
+  return method === "manual"
+    ? Promise.all(cluster.controlPlane.map((host) => cluster.exec(host, manualProcedure)))
+    : runPerennial(cluster, method, "renew");
 }
 
 async function measureLoad(
@@ -131,14 +98,6 @@ async function measureLoad(
   };
 }
 
-async function waitFor<T>(description: string, find: () => T | undefined): Promise<T> {
-  for (const deadline = Date.now() + recoveryTimeoutMs; Date.now() < deadline; await sleep(250)) {
-    const found = find();
-    if (found !== undefined) return found;
-  }
-  throw new Error(`timed out waiting for ${description}`);
-}
-
 async function main([name = "", count = "", only = ""]: readonly string[]): Promise<void> {
   const part = parts[name];
   if (part === undefined) throw new Error(`unknown part ${name}`);
@@ -152,6 +111,7 @@ async function main([name = "", count = "", only = ""]: readonly string[]): Prom
   };
   try {
     await cluster.installCli();
+    if (name === "recover-three") await allowForwarding(cluster);
     if (cluster.nodes.length > 1)
       await cluster.exec("m1", "rm -rf /root/bench && mkdir /root/bench && cd /root/bench && perennial init");
     for (let round = 0; round < Number(count); round += 1) {
@@ -160,7 +120,7 @@ async function main([name = "", count = "", only = ""]: readonly string[]): Prom
         record({
           method,
           ...(await (command === undefined
-            ? measureRecovery(cluster, method)
+            ? measureRecovery(cluster, () => recover(cluster, method))
             : measureLoad(cluster, method, command))),
         });
       }

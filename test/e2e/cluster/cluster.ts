@@ -41,6 +41,10 @@ export interface Cluster extends Hosts {
   kubectl(args: readonly string[], options?: CommandOptions): Promise<string>;
   /** Runs the action while two clients write through the load balancer, and then reads their objects back. */
   underLoad(action: () => Promise<unknown>): Promise<LoadReport>;
+  /** Sets the round-trip time between the workstation and the nodes. */
+  setLatency(ms: number): Promise<void>;
+  /** Stores Helm releases of this total size in etcd. */
+  fill(mebibytes: number): Promise<void>;
   /** Cuts the power of the hosts and waits until they have booted again. */
   reboot(...hosts: readonly string[]): Promise<void>;
 }
@@ -76,6 +80,8 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     setEndpoint: async (kind) => void (await hosts.run(["endpoint", kind])),
     kubectl: (args, commandOptions) => hosts.run(["net", ...kubectl, ...args], commandOptions),
     underLoad: (action) => underLoad(cluster, action),
+    setLatency: async (ms) => void (await hosts.run(["latency", String(ms)])),
+    fill: async (mebibytes) => void (await hosts.run(["fill", String(mebibytes)])),
     reboot: async (...names) => void (await hosts.run(["reboot", ...names])),
   };
   return cluster;

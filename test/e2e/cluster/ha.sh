@@ -15,6 +15,7 @@ KUBE=etc/kubernetes
 . "$HERE/lib/common.sh"
 . "$HERE/lib/hosts.sh"
 . "$HERE/lib/harden.sh"
+. "$HERE/lib/latency.sh"
 . "$HERE/lib/programs.sh"
 . "$HERE/lib/saved.sh"
 . "$HERE/kubeadm/kubespray.sh"
@@ -41,6 +42,8 @@ Usage: ha.sh COMMAND
   expire [-soon] [-ca] [-reboot]  Let its certificates expire
   harden                          Give operators only the user ops, with sudo and without SSH forwarding
   rotate                          Replace all keys by hand, with openssl and kubectl
+  latency MILLISECONDS            Give the SSH connections of cluster.yaml this round-trip time
+  fill MIB                        Store Helm releases of this total size in etcd
   status                          Print expiry dates, processes, etcd members and nodes
   load [SECONDS]                  Write through the load balancer, and print the results as JSON lines
   observe                         Print the state of the control plane as JSON lines, until SIGTERM
@@ -70,6 +73,8 @@ case ${1:-} in
   endpoint) require_running && endpoint "${2:-}" ;;
   ssh) require_running && on "${@:2}" ;;
   load) require_running && run_load "${2:-60}" ;;
+  latency) require_running && "$@" ;;
+  fill) require_running && exec_tool fill "$WORK/kubeconfig" "${2:?}" ;;
   etcdctl) require_running && etcd_client "${@:2}" ;;
   observe) require_running && exec_tool observe "$WORK/kubeconfig" "https://$(host_address m1):6443" ;;
   _network) run_network ;;

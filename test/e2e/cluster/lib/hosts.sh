@@ -84,8 +84,9 @@ TEXT
 
 # write_cluster_file NAME: writes the file for `perennial -f`. Hosts outside CONTROL are workers.
 write_cluster_file() {
-  local host roles
-  printf 'apiVersion: perennial/v1\nkind: Cluster\nname: %s\nssh: {config: ssh_config}\nnodes:\n' "$1" >cluster.yaml
+  local host roles config=ssh_config
+  [ ! -f ssh_config-latency ] || config=ssh_config-latency
+  printf 'apiVersion: perennial/v1\nkind: Cluster\nname: %s\nssh: {config: %s}\nnodes:\n' "$1" "$config" >cluster.yaml
   for host in $NODES; do
     if is_control_plane "$host"; then roles=; else roles='roles: [worker], '; fi
     echo "- {name: $host, address: $(host_address "$host"), ${roles}ssh: {host: $host}}" >>cluster.yaml

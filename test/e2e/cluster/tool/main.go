@@ -17,6 +17,8 @@
 //	ha-tool load KUBECONFIG SECONDS ETCD_CERT ETCD_KEY HOST=ADDRESS...
 //	                                 print the results of writes, the stops of API servers and etcd's elections
 //	ha-tool observe KUBECONFIG URL   print the state of the control plane five times a second
+//	ha-tool fill KUBECONFIG MIB      store Helm releases of this total size
+//	ha-tool link ADDRESS MS          connect standard input and output to the address, with this round-trip time
 //	ha-tool redate leaves|cas NOT_BEFORE NOT_AFTER CA_FILE... -- FILE...
 //	                                 sign certificates again with other dates, given in Unix seconds
 package main
@@ -55,6 +57,10 @@ func main() {
 		runWebhook(ctx, args[0], args[len(args)-1] == "-reload")
 	case "observe":
 		observe(ctx, args[0], args[1])
+	case "fill":
+		fill(args[0], must(strconv.Atoi(args[1])))
+	case "link":
+		link(ctx, args[0], time.Duration(must(strconv.Atoi(args[1])))*time.Millisecond)
 	case "redate":
 		redate(args)
 	case "client":
