@@ -96,7 +96,7 @@ describe("a host accessed through a shell", () => {
   const host = openLocalShell();
   afterAll(() => host.close());
 
-  it("is scanned with two scripts and gives the same result as a local scan", async () => {
+  it("is scanned with one script and gives the same result as a local scan", async () => {
     const node = {
       root: "/",
       nodeName: "n1",
@@ -106,7 +106,7 @@ describe("a host accessed through a shell", () => {
       }),
     };
     const far = await gather({ ...node, isRemote: true }, choice, today);
-    expect(host.scripts).toHaveLength(2);
+    expect(host.scripts).toHaveLength(1);
     const local = { ...node, openStore: (name: string) => openFileStore({ root: tree, node: name }) };
     expect(far).toEqual(await gather(local, choice, today));
   });

@@ -22,6 +22,7 @@ import * as peerClock from "../../src/drivers/network/peer-clock.ts";
 import { makeControlPlane } from "../../src/lab/control-plane.ts";
 import { kubeadmDefaultPorts } from "../../src/lab/lab-node.ts";
 import { day, pki } from "../support/control-plane.ts";
+import { neverMs, setDeadlines } from "../support/deadlines.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { clusterSession, nodeSession } from "../support/sessions.ts";
@@ -59,18 +60,19 @@ async function startNode(kind: "node" | "cluster" = "node", { isSilent = false, 
     return isSilent ? null : { endpoint, at: Date.now(), askedAt: Date.now() };
   });
   onTestFinished(() => clock.mockRestore());
+  const api = { requests: [] as string[], beforeResponse: async (_path: string): Promise<unknown> => null };
   const server = createServer((request, response) => {
     const { pathname, searchParams } = new URL(request.url ?? "", "https://api");
     const selector = searchParams.get("labelSelector");
     if (searchParams.has("limit")) reads.push(`api ${pathname}${selector ? `?${selector}` : ""}`);
     const items = objects[basename(pathname)] ?? [];
-    response.end(
-      JSON.stringify({
-        items,
-        preferredVersion: version,
-        groups: groups.map((name) => ({ name, versions: [version] })),
-      }),
-    );
+    const body = JSON.stringify({
+      items,
+      preferredVersion: version,
+      groups: groups.map((name) => ({ name, versions: [version] })),
+    });
+    api.requests.push(pathname);
+    void api.beforeResponse(pathname).then(() => response.end(body));
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => server.close().closeAllConnections());
@@ -99,7 +101,7 @@ async function startNode(kind: "node" | "cluster" = "node", { isSilent = false, 
   const holdsKeys = () => contents.some((bytes) => Buffer.from(bytes).includes("PRIVATE KEY"));
   const selection = { kubeconfig: join(root, "etc/kubernetes/admin.conf"), context: null };
   const target: Target = { ...base, places: [place], isMachineClock: true };
-  return { target, reads, root, holdsKeys, selection };
+  return { target, reads, root, holdsKeys, selection, api };
 }
 
 function withCounters(place: Place, reads: string[], isRunning: boolean, contents: Uint8Array[]): Place {
@@ -206,6 +208,46 @@ it("reads a node once for a plan that is refused because its CA has expired", as
   );
   expect(plan.refusals.map(({ code }) => code)).toContain("authority-expired");
   expect(findRepeats(reads)).toEqual([]);
+});
+
+describe("the plan for a remote node", () => {
+  async function startRemoteNode(isRunning: boolean) {
+    setDeadlines({ apiReady: neverMs });
+    const { target, api } = await startNode("cluster", { isRunning });
+    const untilRequested = (...paths: readonly string[]) =>
+      vi.waitUntil(() => paths.every((path) => api.requests.includes(path)), { timeout: 60_000 });
+    const near = target.places[0]!;
+    const live: Place["live"] = async (...args) => {
+      const ports = (await near.live(...args))!;
+      // The processes are reported only after the API has been contacted.
+      const observe = async (name: string) => {
+        await untilRequested("/readyz", "/apis/apiextensions.k8s.io");
+        return isRunning ? ports.processes.observe(name) : { consumer: name, through: "test", instances: [] };
+      };
+      return { ...ports, processes: { ...ports.processes, observe } };
+    };
+    const remote: Target = { ...target, places: [{ ...near, isRemote: true, live }] };
+    const preview = async () =>
+      (await planRenewal(remote, { request: renewRequest, at: Date.now() })).plan.preview;
+    return { api, untilRequested, preview };
+  }
+
+  it("queries the API during the probes, and then lists its resources in two round trips", async () => {
+    const { api, untilRequested, preview } = await startRemoteNode(true);
+    const rounds = [
+      ["/api/v1/secrets", "/api/v1/configmaps", "/apis/apiregistration.k8s.io/v1/apiservices"],
+      ["/api/v1/pods", "/apis/apps/v1/daemonsets"],
+    ];
+    api.beforeResponse = (path) => untilRequested(...(rounds.find((round) => round.includes(path)) ?? []));
+    expect(await preview()).toMatchObject([{ isReached: true, unchecked: [] }]);
+    expect(findRepeats(api.requests)).toEqual([]);
+  });
+
+  it("does not wait for an API server that is known to be down", async () => {
+    const { api, preview } = await startRemoteNode(false);
+    api.beforeResponse = () => new Promise(() => {});
+    expect(await preview()).toMatchObject([{ isReached: false }]);
+  });
 });
 
 async function planApproval(target: Target): Promise<unknown> {

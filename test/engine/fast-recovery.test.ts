@@ -3,6 +3,8 @@
 import { describe, expect, it } from "vitest";
 import type { RestartStep } from "../../src/core/model/plan/live-step.ts";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
+import { listDeferredPhases } from "../../src/core/plan/common/defer-certificates.ts";
+import { issueSteps } from "../../src/core/plan/common/steps.ts";
 import type { LiveNodePorts } from "../../src/engine/ports/live.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { resumeRun } from "../../src/engine/run/resume-run.ts";
@@ -242,6 +244,21 @@ describe("deferred certificates", () => {
     for (const node of masters) scene.many.live(node).behaviour("kube-apiserver").reloadsAfterMs = 0;
     return scene;
   }
+
+  it("get their keys after the first restart", async () => {
+    const { many, plan } = reloading();
+    const { ports, hits } = many.spawn();
+    const deferred = issueSteps({ ...plan, phases: listDeferredPhases(plan) });
+    const early: boolean[] = [];
+    const keys = new Map<string, ReturnType<typeof ports.keys.generate>>();
+    const set = keys.set.bind(keys);
+    keys.set = (id, key) => {
+      if (deferred.some((step) => step.id === id)) early.push(!hits.includes("run.before-bounce"));
+      return set(id, key);
+    };
+    expect(await runPlan(ports, plan, { keys })).toMatchObject({ outcome: "succeeded" });
+    expect(new Set(early)).toEqual(new Set([false]));
+  });
 
   it("do not make a failure before the first restart restore the expired files", async () => {
     const { many, plan, before } = reloading();

@@ -7,11 +7,9 @@ import type { LiveInventory } from "../../core/model/cluster/live.ts";
 import type { ProfileRef } from "../../core/model/cluster/profile-ref.ts";
 import { AppError, attempt, isAppError } from "../../core/model/errors.ts";
 import { type Inventory, type NodeInventory, isIssued } from "../../core/model/pki/inventory.ts";
-import { type Profile, resolveParams, substitute } from "../../core/profile/profile.ts";
-import { listDetectionFiles } from "../../core/profile/recognition.ts";
+import { type Profile, resolveParams } from "../../core/profile/profile.ts";
 import { referenceTo, type ResolvedProfile } from "../../core/profile/resolve.ts";
 import type { discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
-import { expectedByPatterns, expectedReads } from "../../drivers/discovery/expected-reads.ts";
 import type { FoundOwner } from "../../drivers/discovery/files/owned.ts";
 import { withUnlistedDirectories } from "../../drivers/discovery/files/unlisted-directories.ts";
 import { applyLayout } from "../../drivers/discovery/layout.ts";
@@ -21,7 +19,6 @@ import {
   readHostnameFile,
 } from "../../drivers/discovery/node-name.ts";
 import { discoverNode, nodeMatchesProfile } from "../../drivers/discovery/node.ts";
-import { cronDirectories } from "../../drivers/discovery/processes/cron-jobs.ts";
 import type { discoverLive } from "../../drivers/discovery/processes/live.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import type { ReadableNode } from "../target/place.ts";
@@ -37,6 +34,7 @@ import {
 import { type FileCache, openFileCache, unnamed } from "./file-cache.ts";
 import { type CachingView, openNodeView } from "./node-view.ts";
 import { expectedRecordPaths, withOpenRotation } from "./open-rotation.ts";
+import { prefetchForDetection, prefetchProfileFiles } from "./prefetch.ts";
 
 export interface Gathered {
   readonly facts: Facts;
@@ -270,19 +268,6 @@ async function recognise(
   };
 }
 
-/** Prefetches a remote node's files in two round trips instead of one per file. */
-async function prefetchProfileFiles(
-  view: CachingView,
-  profile: Profile,
-  params: Readonly<Record<string, string>>,
-): Promise<void> {
-  const { files, folders } = expectedReads(profile, params);
-  // Include the process list in the same round trip.
-  await Promise.all([view.prefetch(files, folders), view.running()]);
-  const more = await expectedByPatterns(view, profile, params);
-  await view.prefetch(more.files, more.folders);
-}
-
 /** Returns the cluster file's name for the node, unless etcd or the kubelet report names and none of them matches. */
 async function expectedName(
   view: NodeView,
@@ -305,8 +290,7 @@ async function chooseProfile(
   choice: ProfileChoice,
 ): Promise<ResolvedProfile | FoundOwner> {
   if (choice.id !== null) return namedProfile(choice.loaded ?? (await findProfile(choice.id)), local);
-  // Prefetch the cron directories in this request, because the next request is already at its size limit.
-  if (local.isRemote === true) await view.prefetch(detectionPaths(choice), cronDirectories);
+  if (local.isRemote === true) await prefetchForDetection(view, choice.params);
   for (const builtin of recognisableProfiles()) {
     // An unknown `--set` parameter is an error only if this profile matches the node.
     const resolved = attempt(() => resolveParams(builtin.profile, choice.params));
@@ -331,18 +315,6 @@ async function ownerHere(view: NodeView): Promise<FoundOwner | null> {
 
 function namedProfile(found: RegisteredProfile, { root }: ReadableNode): ResolvedProfile | FoundOwner {
   return isReadOnly(found) ? { ...found, path: root } : found;
-}
-
-/** Returns the paths that detection reads, for prefetching. It skips profiles that reject the given parameters. */
-function detectionPaths({ params }: ProfileChoice): readonly string[] {
-  return [...recognisableProfiles()].flatMap(({ profile }) => {
-    const resolved = attempt(() => resolveParams(profile, params));
-    if (isAppError(resolved)) return [];
-    const { recognise: signs, preferWhen = [], markerFiles = [] } = profile;
-    return [...listDetectionFiles(signs), ...listDetectionFiles(preferWhen), ...markerFiles].map((mark) =>
-      substitute(mark, resolved, profile.id),
-    );
-  });
 }
 
 /** Checks whether a profile's match is conclusive. A kubelet.conf alone is not, because OpenShift and others have one too. */

@@ -19,6 +19,7 @@ import { makeReason } from "../../core/model/reason.ts";
 import { etcdAccess } from "../../core/plan/common/etcd-access.ts";
 import type { SignedInput } from "../../core/plan/external-ca/match-signed-certificates.ts";
 import { discoverLive } from "../../drivers/discovery/processes/live.ts";
+import { fetchClusterConfiguration } from "../../drivers/kubernetes/probes/kubeadm-config.ts";
 import { systemClock } from "../../drivers/system/system-ports.ts";
 import type { Observation } from "../../engine/ports/store.ts";
 import { withEtcdTarget } from "../../engine/steps/processes/etcd-target.ts";
@@ -29,6 +30,7 @@ import { hasOnlyExpiredCertificates, readLiveFacts, refuseUnknownProcesses } fro
 import { readSignedFile } from "../target/routed-store.ts";
 import { pendingStates } from "../target/target.ts";
 import { openAdminAccess } from "./api/admin-access.ts";
+import { connectEarly } from "./api/early-api.ts";
 import { collectClockEvidence, toClockSource } from "./clock-evidence.ts";
 import { withClockGaps } from "./clock-gaps.ts";
 import { toObjectFacts, unreadableReason } from "./node-view.ts";
@@ -62,9 +64,10 @@ export async function withProcesses(
 
 /**
  * Completes a snapshot of files. All queries run in parallel, so that their timeouts do not add up during an outage.
+ * `ended` aborts when the snapshot ends.
  * @throws AppError `value-invalid` if `commands` names a process that no node has; `input-unreadable`
  */
-export async function readLive(stored: Snapshot, needs: Needs): Promise<Snapshot> {
+export async function readLive(stored: Snapshot, needs: Needs, ended: AbortSignal): Promise<Snapshot> {
   const { facts, nodes } = stored;
   const { live: wanted = {} } = needs;
   if (facts === null) return stored;
@@ -75,11 +78,12 @@ export async function readLive(stored: Snapshot, needs: Needs): Promise<Snapshot
     wanted.commands ?? {},
     [...inventories.values()].flatMap(({ processes }) => processes),
   );
+  const earlyApi = wanted.earlyApi === true ? connectEarly({ ...stored, facts }, ended) : undefined;
   const silentServers = new Set<string>();
   const [clock, etcd, probed, signed] = await allInOrder([
     wanted.clocks === true ? readClocks({ ...stored, facts }, silentServers) : undefined,
     readEtcd({ ...stored, facts }, wanted),
-    probeNodes(stored, needs),
+    probeNodes({ ...stored, earlyApi }, needs),
     wanted.signed === undefined ? undefined : readSigned(stored, wanted.signed),
   ]);
   // Outside an outage, a missed response was an accident, and the run must query that server again.
@@ -243,13 +247,14 @@ async function readConfiguredValidity(snapshot: Snapshot): Promise<ConfiguredVal
   return seconds === null ? kubeadm.validity : { seconds, source: { kind: "kubeadm-config-map" } };
 }
 
-async function readConfigMap({ facts, nodes, store }: SnapshotWithFacts): Promise<string | null> {
-  const { live, place } = nodes.find(hasSuitableApiServer) ?? {};
-  const api =
-    live && place && (await openAdminAccess({ facts, live: live.facts }, { store, dial: place.dial }));
+async function readConfigMap({ facts, nodes, store, earlyApi }: SnapshotWithFacts): Promise<string | null> {
+  const { live, place, name } = nodes.find(hasSuitableApiServer) ?? {};
+  if (!live || !place) return null;
+  const early = earlyApi?.server.node === name ? await earlyApi?.client : null;
+  if (early) return fetchClusterConfiguration(early);
+  const api = await openAdminAccess({ facts, live: live.facts }, { store, dial: place.dial });
   if (!api) return null;
   try {
-    const { fetchClusterConfiguration } = await import("../../drivers/kubernetes/probes/kubeadm-config.ts");
     return await fetchClusterConfiguration({ ...api.proof, dial: api.dial });
   } finally {
     api.forget();

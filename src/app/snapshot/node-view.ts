@@ -30,6 +30,7 @@ export function openNodeView(
   const { running = async () => Promise.resolve([]), storesObjects } = place;
   const opened = { node, ...(storesObjects && { storesObjects }) };
   const readPaths = new Set<string>();
+  const storedMembers: NodeView["storedMembers"] = new Map();
   let commands: Promise<readonly RunningCommand[]> | undefined;
   const load = (path: string) => tryRead(store, addressAt(opened, path));
   const list = (path: string) => tryList(store, addressAt(opened, path));
@@ -46,6 +47,7 @@ export function openNodeView(
       ...renamed,
       running: () => (commands ??= running()),
       readRange: store.readRange,
+      storedMembers,
       read,
       list,
       named,

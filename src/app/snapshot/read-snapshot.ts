@@ -38,6 +38,7 @@ export async function withSnapshot<T>(
   requireNodes(target);
   const { afterRead } = needs;
   const opened: FileCache[] = [];
+  const ended = needs.live && new AbortController();
   try {
     const results = await inParallel(target.places, maxConcurrentNodes, (place) =>
       orUnread(target, needs, place, async () => {
@@ -68,13 +69,14 @@ export async function withSnapshot<T>(
     };
     const [runs, snapshot] = await allInOrder([
       needs.runs === true ? readRuns(target, nodes, state) : [],
-      needs.live ? import("./live.ts").then(({ readLive }) => readLive(stored, needs)) : stored,
+      ended ? import("./live.ts").then(({ readLive }) => readLive(stored, needs, ended.signal)) : stored,
     ]);
     const whole = { ...snapshot, runs };
     if (needs.oldBackups !== true || runs.length === 0) return await use(whole);
     const { readOldBackups } = await import("./old-backups.ts");
     return await use({ ...whole, oldBackups: await readOldBackups(whole) });
   } finally {
+    ended?.abort();
     for (const files of opened) files.close();
   }
 }
@@ -82,6 +84,11 @@ export async function withSnapshot<T>(
 const nothingLive: LiveState = { live: [], members: [], outsideMembers: [] };
 
 async function readNode(target: Target, needs: Needs, place: Place, files: FileCache): Promise<NodeSnapshot> {
+  const readRecords = async () =>
+    needs.runs === true ? readRunRecords(place, target.cluster?.name ?? null, needs.oldBackups) : null;
+  // Over SSH, the records share the round trips of the files. If both fail, the error of the files is reported.
+  const records = target.kind === "cluster" && place.isRemote === true ? readRecords() : undefined;
+  records?.catch(() => {});
   const discovery = await identifyNode(place, target.choice, files);
   if (needs.requiresRenewable === true && discovery.readOnlyError)
     throw await (await import("./read-only-error.ts")).withProceduresOfNames(discovery, needs);
@@ -92,7 +99,7 @@ async function readNode(target: Target, needs: Needs, place: Place, files: FileC
   };
   const [facts, runs, issuedUsers] = await allInOrder([
     readFacts(),
-    needs.runs === true ? readRunRecords(place, target.cluster?.name ?? null, needs.oldBackups) : null,
+    records ?? readRecords(),
     needs.issuedUsers === true ? readIssuedUsers(place) : [],
   ]);
   const temporaries =

@@ -51,6 +51,8 @@ export async function readRunRecords(
   const opened = openOrDeferError(() => open(""), `/${nodeStateDirectory}`);
   const state = remembered(opened);
   const [own, others] = await Promise.all([orError(state.list("runs")), orError(state.list("clusters"))]);
+  // If the connection has failed, each further read would log in again.
+  if (isAppError(own) && "host" in own.params) throw own;
   const clusters = isAppError(others) ? [] : others;
   if (!isAppError(own) && own.length === 0 && clusters.length === 0) return null;
   const { journalFile } = await import("../../engine/journal/journal.ts");

@@ -8,7 +8,9 @@ import type { LiveFacts, CommandsByProcess } from "../../core/model/cluster/live
 import type { MemberReading, OutsideMember } from "../../core/model/cluster/quorum.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { ConfiguredValidity } from "../../core/model/plan/lifetime.ts";
+import type { ApiAccess } from "../../core/model/plan/live-step.ts";
 import type { SignedInput } from "../../core/plan/external-ca/match-signed-certificates.ts";
+import type { KubeClient } from "../../drivers/kubernetes/client/client.ts";
 import type { ReadableState } from "../../engine/journal/runs.ts";
 import type { LiveNodePorts } from "../../engine/ports/live.ts";
 import type { FileReader } from "../../engine/ports/store.ts";
@@ -155,6 +157,8 @@ export interface LiveNeeds {
   /** How clients reach the API servers. Requires probed processes. */
   readonly endpoints?: boolean;
   readonly clocks?: boolean;
+  /** Connections to the API for a preview that follows in the same snapshot. */
+  readonly earlyApi?: boolean;
   /** The certificate lifetime from the cluster file or from kubeadm's configuration. */
   readonly validity?: boolean;
   /** The address of a CA key that the operator supplies. */
@@ -163,6 +167,12 @@ export interface LiveNeeds {
   readonly signed?: string | undefined;
   /** Called with the name of a process that has not responded for a second. */
   readonly onWait?: ((process: string) => void) | undefined;
+}
+
+export interface EarlyApi {
+  readonly server: ApiAccess;
+  /** Null if the server was not ready. Await it only after the server was found healthy, so that an outage does not wait for it. */
+  readonly client: Promise<KubeClient | null>;
 }
 
 /** The results for {@link LiveNeeds}. Whatever was not needed is empty or absent. */
@@ -176,4 +186,5 @@ export interface LiveState {
   readonly authorityKey?: SuppliedAuthorityKey | undefined;
   readonly signed?: SignedInput | undefined;
   readonly recent?: RecentReads;
+  readonly earlyApi?: EarlyApi | undefined;
 }

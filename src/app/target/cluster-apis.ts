@@ -16,11 +16,22 @@ import { placeOfNode, type Target, selectedKubeconfig } from "./target.ts";
 
 type Reader = Pick<Store, "read">;
 
-export function openClusterApis(target: Target, store: Reader, share?: ShareLists): ClusterApis {
+interface SharedReads {
+  readonly share?: ShareLists;
+  /** A client whose server is ready. It replaces a new connection. */
+  readonly connected?: KubeClient | null;
+}
+
+export function openClusterApis(
+  target: Target,
+  store: Reader,
+  { share, connected }: SharedReads = {},
+): ClusterApis {
   return {
     timer: systemTimer,
     async connect(place, path, signal) {
-      const client = await connectToPlace(target, store, { place, path, ...(signal && { signal }) });
+      const client =
+        connected ?? (await connectToPlace(target, store, { place, path, ...(signal && { signal }) }));
       return toClusterApi(target, share?.(client) ?? client, { kubectl: toKubectlOptions(place), signal });
     },
   };

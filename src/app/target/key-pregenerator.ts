@@ -5,6 +5,7 @@ import { attempt, isAppError } from "../../core/model/errors.ts";
 import { isIssued } from "../../core/model/pki/inventory.ts";
 import type { Plan, RenewRequest } from "../../core/model/plan/plan.ts";
 import { formatKeySpec, parseKeySpec, type PrivateKey, readKeySpec } from "../../core/pki/keys.ts";
+import { omitDeferredPhases } from "../../core/plan/common/defer-certificates.ts";
 import { keepsKey } from "../../core/plan/common/preserved-properties.ts";
 import { issueSteps } from "../../core/plan/common/steps.ts";
 import { withKeyProgress } from "../../drivers/system/key-progress.ts";
@@ -51,7 +52,7 @@ export function createKeyPregenerator(generator: KeyGenerator = threadPoolKeyGen
     expect: (facts, request) => expectSlots(listLikelyRenewed(facts, request)),
     expectSlots,
     expectPlan(plan) {
-      const steps = issueSteps(plan).filter(
+      const steps = issueSteps(omitDeferredPhases(plan)).filter(
         ({ key, sameAs }) => key.mode === "generate" && key.algorithm === algorithm && sameAs === undefined,
       );
       setWanted(plan.refusals.length > 0 ? 0 : steps.length - started.length);

@@ -68,14 +68,28 @@ show_gone() {
 # Prints the contents of all files, and then the attributes of each. Exits if a file is changed, replaced or moved meanwhile.
 show_files() {
   before=$(stat -c '%d:%i:%Z %s %a %u %g %Y %y links=%h:%i %F' "$@" 2>/dev/null) || exit
-  total=0
+  total=0 small='' large=''
   IFS=$nl
   for line in $before; do
     case $line in *' regular file') line=${line#* } ;; *) exit ;; esac
-    [ "${line%% *}" -le "$limit" ] || exit
-    total=$((total + ${line%% *}))
+    p=$1 number=${numbers%% *} numbers=${numbers#* }
+    shift
+    if [ "${line%% *}" -le "$limit" ]; then
+      set -- "$@" "$p"
+      small="$small$number " total=$((total + ${line%% *}))
+    else
+      large=1
+      printf '=%s\0' "$number"
+      out large "${line%% *}"
+      printf '.\0'
+    fi
   done
   unset IFS
+  numbers=$small
+  if [ -n "$large" ]; then
+    [ "$#" -eq 0 ] || show_files "$@"
+    return
+  fi
   printf '#%s ' "$total"
   cat "$@" 2>/dev/null | base64
   printf '\0'

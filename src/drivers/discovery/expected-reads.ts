@@ -15,7 +15,7 @@ import { snapArguments } from "./processes/all-processes.ts";
 import { dockerContainersDirectory, enabledUnits, unitsToRead } from "./processes/commands.ts";
 import { cronDirectories, cronFiles, crontabs } from "./processes/cron-jobs.ts";
 import { etcdData } from "./processes/missing-manifests.ts";
-import { containerdTasks } from "./processes/pod-containers.ts";
+import { containerdTasks, listContainerFiles } from "./processes/pod-containers.ts";
 import { listUnitPaths, unitDirectories } from "./processes/unit-files.ts";
 
 export interface ExpectedReads {
@@ -52,7 +52,7 @@ export function expectedReads(...[profile, params]: ProfileAndParams): ExpectedR
     .filter((pattern) => pattern.includes("*"))
     .map((pattern) => posix.dirname(expandPathTemplate({ profile, params }, pattern).replace(/\*.*$/, "*")));
   return {
-    files: [...named, ...packagedFlags, ...crontabs, rememberedFile],
+    files: [...named, ...packagedFlags, ...crontabs, rememberedFile, "/etc/hostname"],
     folders: [
       ...directories,
       ...manifestDirectories(profile, params),
@@ -78,7 +78,7 @@ function manifestDirectories(...[profile, params]: ProfileAndParams): readonly s
 
 /**
  * Returns more paths to prefetch from a remote node, based on directory listings: files that match the profile's patterns, static
- * pod manifests, systemd units and their drop-ins.
+ * pod manifests, containers, systemd units and their drop-ins.
  */
 export async function expectedByPatterns(
   view: NodeView,
@@ -95,8 +95,16 @@ export async function expectedByPatterns(
       filesIn(view, directory),
     ),
   );
+  const containers = await listContainerFiles(view);
   return {
-    files: [...files, ...units, ...inDirectories, await cronFiles(view), await rememberedPaths(view)].flat(),
+    files: [
+      ...files,
+      ...units,
+      ...inDirectories,
+      containers,
+      await cronFiles(view),
+      await rememberedPaths(view),
+    ].flat(),
     folders: dropIns.flat(),
   };
 }

@@ -34,6 +34,7 @@ export function remoteFileRanges(host: Host): ReadFileRange {
     const blocks = `bs=${blockBytes} skip=${(offset - lead) / blockBytes} count=${Math.ceil((lead + length) / blockBytes)}`;
     const { code, stdout } = await host.sh(`[ -f ${quote(path)} ] && dd if=${quote(path)} ${blocks}\n`, {
       label: `dd ${path}`,
+      isQuery: true,
     });
     return code === 0 ? stdout.subarray(lead, lead + length) : null;
   };

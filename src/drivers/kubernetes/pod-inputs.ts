@@ -3,6 +3,7 @@ import { hasDowntime } from "../../core/checks/restart/restart-gap.ts";
 import type { Controller } from "../../core/model/cluster/controller.ts";
 import type { Pod } from "../../core/model/cluster/pod.ts";
 import { type ControllerKind, controllerKinds, formatWorkload } from "../../core/model/cluster/workload.ts";
+import { isAppError, orError } from "../../core/model/errors.ts";
 import type { PublishedCa } from "../../core/model/pki/ca-copies.ts";
 import { isObject, type Json } from "../../core/model/untrusted-json.ts";
 import { type KubeRequestOptions, type KubeClient, refusalStatus } from "./client/client.ts";
@@ -28,37 +29,36 @@ export async function listPodInputs(
     readAll(client, "/api/v1/secrets", parseDataObject, { ...requestOptions, ...tokenQuery }),
   ]);
   const tokens = new Set(secrets.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
-  const all = await listPods(client, null, { ...requestOptions, tokens });
+  const [all, lists] = await Promise.all([
+    listPods(client, null, { ...requestOptions, tokens }),
+    Promise.all(
+      controllerKinds.map(async (kind) => ({
+        kind,
+        found: await orError(listControllers(client, kind, requestOptions)),
+      })),
+    ),
+  ]);
   const pods = all.filter((pod) => pod.isActive && !pod.isStatic);
-  return {
-    pods: await withUpdateStrategies(client, pods, requestOptions),
-    published,
-  };
+  const controllers = lists.flatMap(({ kind, found }) => {
+    if (!isAppError(found)) return found;
+    // A user who may not list the workloads still gets the pods.
+    if (refusalStatus(found) === 403 || !pods.some(({ workload }) => workload.kind === kind)) return [];
+    throw found;
+  });
+  return { pods: withUpdateStrategies(pods, controllers), published };
 }
 
-/** Adds the risks that only the workload's own object shows. A user who may not list these objects still gets the pods. */
-async function withUpdateStrategies(
+function listControllers(
   client: KubeClient,
-  pods: readonly Pod[],
+  kind: ControllerKind,
   requestOptions: KubeRequestOptions,
-): Promise<readonly Pod[]> {
-  const list = async (kind: ControllerKind): Promise<readonly Controller[]> => {
-    if (!pods.some(({ workload }) => workload.kind === kind)) return [];
-    try {
-      return await readAll(
-        client,
-        `/apis/apps/v1/${kind}s`,
-        (item) => parseController(kind, item),
-        requestOptions,
-      );
-    } catch (error) {
-      if (refusalStatus(error) === 403) return [];
-      throw error;
-    }
-  };
-  const controllers = new Map(
-    (await Promise.all(controllerKinds.map(list))).flat().map((one) => [formatWorkload(one.workload), one]),
-  );
+): Promise<readonly Controller[]> {
+  return readAll(client, `/apis/apps/v1/${kind}s`, (item) => parseController(kind, item), requestOptions);
+}
+
+/** Adds the risks that only the workload's own object shows. */
+function withUpdateStrategies(pods: readonly Pod[], listed: readonly Controller[]): readonly Pod[] {
+  const controllers = new Map(listed.map((one) => [formatWorkload(one.workload), one]));
   return pods.map((pod): Pod => {
     const controller = controllers.get(formatWorkload(pod.workload));
     if (controller === undefined) {

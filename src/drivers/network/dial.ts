@@ -29,14 +29,19 @@ export interface Dial {
 export function dialThrough(host: Host): Dial {
   const dial: Dial = (target, signal) =>
     new Promise((resolve, reject) => {
-      const stop = (): void => reject(signal.reason as Error);
+      // The caller's reason may be a connection error, which the host would take for its own and retry through a relay.
+      const cancelled = new AbortController();
+      const stop = (): void => {
+        reject(signal.reason as Error);
+        cancelled.abort();
+      };
       if (signal.aborted) {
         stop();
         return;
       }
       signal.addEventListener("abort", stop, { once: true });
       host
-        .connect(target, signal)
+        .connect(target, cancelled.signal)
         .then((stream) => (signal.aborted ? void stream.destroy() : resolve(stream)), reject)
         .finally(() => signal.removeEventListener("abort", stop));
     });

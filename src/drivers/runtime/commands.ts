@@ -21,7 +21,7 @@ export interface CommandResult {
 export type RunCommand = (
   program: string,
   args: readonly string[],
-  options: Pick<ShellOptions, "signal" | "limitBytes"> & { readonly timeoutMs: number },
+  options: Pick<ShellOptions, "signal" | "limitBytes" | "isQuery"> & { readonly timeoutMs: number },
 ) => Promise<CommandResult>;
 
 export function createCommandRunner(host: Host): RunCommand {

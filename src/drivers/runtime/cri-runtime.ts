@@ -52,13 +52,21 @@ export function criRuntime(socket: string, dial?: Dial): PodRuntime {
     signal?.throwIfAborted();
     try {
       return await withConnection(async (connection) => {
-        const knownVersion = (version ??= await versionOf(connection, signal));
-        return action((method, request, extraMs = 0) =>
-          connection.unary(`/runtime.${knownVersion}.RuntimeService/${method}`, request, {
+        const send = (used: Version, ...[method, request, extraMs = 0]: Parameters<Call>) =>
+          connection.unary(`/runtime.${used}.RuntimeService/${method}`, request, {
             ...(signal && { signal }),
             deadlineMs: getDeadlineMs("containerRuntime") + extraMs,
-          }),
-        );
+          });
+        // Assuming the current version saves a round trip. A runtime that lacks it rejects the call without any effect.
+        return action(async (...call) => {
+          if (version !== null) return send(version, ...call);
+          try {
+            return await send(versions[0], ...call);
+          } catch (error) {
+            if (!isUnimplemented(error)) throw error;
+            return send((version ??= await versionOf(connection, signal)), ...call);
+          }
+        });
       });
     } catch (error) {
       throw explained(error, through);
@@ -85,11 +93,13 @@ export function criRuntime(socket: string, dial?: Dial): PodRuntime {
     removes: true,
     list: (signal, namespace = systemNamespace) =>
       connected(async (call) => {
-        const containers = parseContainers(
-          await call("ListContainers", listRequest("containers", namespace)),
-        );
-        const sandboxes = parseSandboxes(await call("ListPodSandbox", listRequest("sandboxes", namespace)));
-        return { containers: await withStatus(containers, (id) => readStatus(call, id)), sandboxes };
+        const listed = parseContainers(await call("ListContainers", listRequest("containers", namespace)));
+        // The sandboxes are listed after the containers, so that they include that of a container that has just been created.
+        const [containers, sandboxes] = await Promise.all([
+          withStatus(listed, (id) => readStatus(call, id)),
+          call("ListPodSandbox", listRequest("sandboxes", namespace)).then(parseSandboxes),
+        ]);
+        return { containers, sandboxes };
       }, signal),
     stop: (ids, graceSeconds, signal) =>
       each(ids, signal, (call, id) =>
@@ -110,13 +120,17 @@ async function versionOf(connection: GrpcConnection, signal?: AbortSignal): Prom
       });
       return version;
     } catch (error) {
-      if (!isAppError(error, "rpc-failed") || error.params.status !== grpcStatus.unimplemented) throw error;
+      if (!isUnimplemented(error)) throw error;
     }
   }
   throw new AppError("command-failed", {
     command: "cri",
     reason: makeReason("cri-unsupported"),
   });
+}
+
+function isUnimplemented(error: unknown): boolean {
+  return isAppError(error, "rpc-failed") && error.params.status === grpcStatus.unimplemented;
 }
 
 type Status = ReturnType<typeof parseStatus>;

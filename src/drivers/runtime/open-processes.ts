@@ -311,7 +311,10 @@ const knownPrograms = ["crictl", "docker", "nerdctl", "ctr", "systemctl"] as con
 async function inspectHost(host: Host, root: string, sockets: readonly string[]): Promise<NodeInspection> {
   const own = assign({ programs: knownPrograms.join(" "), ROOT: root === "/" ? "" : root });
   const prelude = `${own}\nset -- ${sockets.map(quote).join(" ")}\n`;
-  const { stdout } = await host.sh(prelude + minifyShell(nodePrograms), { label: "find-programs" });
+  const { stdout } = await host.sh(prelude + minifyShell(nodePrograms), {
+    label: "find-programs",
+    isQuery: true,
+  });
   const lines = Buffer.from(stdout).toString("utf8").split("\n");
   if (!lines.includes("done"))
     throw new AppError("command-failed", {

@@ -119,7 +119,7 @@ export interface HostState {
 export async function readHostState(host: Host): Promise<HostState> {
   const { code, stdout, stderr } = await host.sh(
     `${networkScript}\n${minifyShell(running)}running\n${runningOthers}\nexit 0\n`,
-    { label: "list-processes" },
+    { label: "list-processes", isQuery: true },
   );
   if (code !== 0)
     throw new AppError("command-failed", { command: "sh", reason: foreignText(`${host.name}: ${stderr}`) });

@@ -56,7 +56,7 @@ async function showUnit(
   signal?: AbortSignal,
 ): Promise<UnitState> {
   const args = ["show", "--no-pager", "-p", properties.join(","), unit];
-  const result = await run(program, args, { timeoutMs: queryTimeoutMs, signal });
+  const result = await run(program, args, { timeoutMs: queryTimeoutMs, signal, isQuery: true });
   if (result.code !== 0) {
     throw new AppError("command-failed", {
       command: `systemctl show ${unit}`,

@@ -31,7 +31,10 @@ export interface FrameShell {
   readonly pid: number;
   readonly group: number;
   isAlive(): boolean;
-  /** Runs a script. Unless the outcome is `done`, the shell must not be used again. */
+  /**
+   * Sends a script immediately. It runs, and its timeout starts, after the earlier ones. Unless the outcome is `done`, the shell must
+   * not be used again.
+   */
   run(script: string, options: FrameOptions): Promise<FrameOutcome>;
   /**
    * Replaces the shell with a program, which gets a marker as its last argument. The program must print the marker as a line, and
@@ -68,6 +71,8 @@ export function createFrameShell(
   ready: LoopReady,
 ): FrameShell {
   let [count, isOver] = [0, false];
+  /** The outcome of the last script that was sent, until it has ended. */
+  let last: Promise<FrameOutcome> | null = null;
   void ended.then(() => {
     isOver = true;
   });
@@ -75,8 +80,8 @@ export function createFrameShell(
 
   async function response(number: number, output: Output): Promise<FrameOutcome> {
     const [rest, errRest] = await Promise.all([
-      out.until(`\n${word}-${number} `, { sink: output.out, isLine: true }),
-      err.until(`\n${word}-${number}\n`, { sink: output.err }),
+      out.until(`\n${word}-${number} `, { sink: output.out, isLine: true, isQueued: true }),
+      err.until(`\n${word}-${number}\n`, { sink: output.err, isQueued: true }),
     ]);
     if (rest === null || errRest === null) {
       await ended;
@@ -87,16 +92,17 @@ export function createFrameShell(
 
   async function run(script: string, options: FrameOptions): Promise<FrameOutcome> {
     const number = ++count;
-    const early = watch(options);
+    const early = watch(options, last);
     const output = collect(options.limitBytes, () => early.end({ kind: "too-much" }));
     setKeepsProcessAlive(child, true);
+    const outcome = (last = Promise.race([response(number, output), early.ended]));
     try {
-      const answered = response(number, output);
       child.stdin.write(encodeFrame(word, { number, script, input: options.input }, ready.byLength));
-      return await Promise.race([answered, early.ended]);
+      return await outcome;
     } finally {
       early.stop();
-      setKeepsProcessAlive(child, false);
+      if (last === outcome) last = null;
+      setKeepsProcessAlive(child, last !== null);
     }
   }
 
@@ -142,7 +148,10 @@ function setKeepsProcessAlive(child: ChildProcessWithoutNullStreams, isHeld: boo
   }
 }
 
-function watch({ timeoutMs, signal }: FrameOptions): {
+function watch(
+  { timeoutMs, signal }: FrameOptions,
+  previous: Promise<unknown> | null,
+): {
   readonly ended: Promise<FrameOutcome>;
   end(frameOutcome: FrameOutcome): void;
   stop(): void;
@@ -151,7 +160,11 @@ function watch({ timeoutMs, signal }: FrameOptions): {
   const ended = new Promise<FrameOutcome>((resolve) => {
     end = resolve;
   });
-  const timer = setTimeout(() => end({ kind: "late" }), timeoutMs);
+  let timer: NodeJS.Timeout | undefined;
+  let isStopped = false;
+  void Promise.resolve(previous).then(() => {
+    if (!isStopped) timer = setTimeout(() => end({ kind: "late" }), timeoutMs);
+  });
   const onAbort = (): void => end({ kind: "aborted" });
   signal?.addEventListener("abort", onAbort, { once: true });
   if (signal?.aborted) onAbort();
@@ -159,6 +172,7 @@ function watch({ timeoutMs, signal }: FrameOptions): {
     ended,
     end: (frameOutcome) => end(frameOutcome),
     stop: () => {
+      isStopped = true;
       clearTimeout(timer);
       signal?.removeEventListener("abort", onAbort);
     },

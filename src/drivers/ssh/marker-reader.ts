@@ -6,6 +6,8 @@ export interface MarkerWaitOptions {
   readonly sink?: (piece: Buffer) => void;
   /** Whether to also read the rest of the marker's line. */
   readonly isLine?: boolean;
+  /** Starts after the pending waits have ended, instead of replacing them. */
+  readonly isQueued?: boolean;
 }
 
 export interface MarkerReader {
@@ -28,11 +30,12 @@ const longestLine = 4096;
 const lineEnd = 10;
 
 export function createMarkerReader(stream: Readable): MarkerReader {
-  let waiting: PendingWait | null = null;
+  let waits: PendingWait[] = [];
   let carry: Buffer = Buffer.alloc(0);
   let isOver = false;
 
   function take(): void {
+    const [waiting] = waits;
     if (!waiting) {
       carry = Buffer.alloc(0);
       return;
@@ -46,23 +49,22 @@ export function createMarkerReader(stream: Readable): MarkerReader {
     if (at > 0) sink?.(carry.subarray(0, at));
     const rest = carry.toString("utf8", from, end === -1 ? from : end);
     carry = carry.subarray(end === -1 ? from : isLine ? end + 1 : end);
-    waiting = null;
+    waits.shift();
     settle(rest);
+    if (waits.length > 0) take();
   }
 
   function flushToSink(length: number): void {
     if (length === 0) return;
-    waiting?.sink?.(carry.subarray(0, length));
+    waits[0]?.sink?.(carry.subarray(0, length));
     carry = carry.subarray(length);
   }
 
   function finish(): void {
     if (isOver) return;
     isOver = true;
-    const last = waiting;
-    waiting = null;
-    if (carry.length > 0) last?.sink?.(carry);
-    last?.settle(null);
+    if (carry.length > 0) waits[0]?.sink?.(carry);
+    for (const { settle } of waits.splice(0)) settle(null);
   }
 
   stream.on("data", (chunk: Buffer) => {
@@ -79,7 +81,7 @@ export function createMarkerReader(stream: Readable): MarkerReader {
     until: (mark, wait = {}) =>
       new Promise((settle) => {
         if (isOver) return settle(null);
-        waiting = { ...wait, mark: Buffer.from(mark), settle };
+        waits = [...(wait.isQueued === true ? waits : []), { ...wait, mark: Buffer.from(mark), settle }];
         take();
       }),
   };

@@ -2,6 +2,7 @@
 // port forwards. Uses the user's SSH configuration, agent and known hosts. Keeps a local runtime directory and ssh processes
 // until `close`. Leaves nothing on the remote machine except what the scripts write.
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { readSecretSetting } from "../files/secret-file.ts";
 import { track } from "../system/activities.ts";
@@ -135,7 +136,8 @@ export function openSshHost(options: OpenSshHostOptions): SshHost {
   async function connection(): Promise<Connection> {
     const failure = refusal ?? failedLogin;
     failedLogin = null;
-    if (failure) throw failure;
+    // The delay lets all calls of this turn of the event loop share the failure.
+    if (failure) throw await setImmediate(failure);
     // Callers share the failure of a login. Another attempt would double the wait, and repeat a rejected password.
     const known = await current;
     if (known?.master.isAlive()) return known;
@@ -260,7 +262,9 @@ export function openSshHost(options: OpenSshHostOptions): SshHost {
     if (askSudoPassword) sudoPassword ??= () => (known = askSudoPassword)();
     failedLogin = null;
     try {
-      await host.sh(":", { label: "login", signal });
+      signal.throwIfAborted();
+      await pool.prepare();
+      signal.throwIfAborted();
     } catch (error) {
       if (isAppError(error)) failedLogin = error;
       throw error;

@@ -34,7 +34,11 @@ export function createPooledHost(name: string, pool: ShellPool, rest: HostTransp
     const limitBytes = options.limitBytes ?? defaultLimitBytes;
     const end = await track(
       { kind: "shell", node: name, subject: options.label },
-      () => pool.run(script, { input, timeoutMs, limitBytes, signal }),
+      // Cancelling a script ends its shell, so such a script does not share one.
+      () =>
+        options.isQuery === true && signal === undefined
+          ? pool.query(script, { input, timeoutMs, limitBytes })
+          : pool.run(script, { input, timeoutMs, limitBytes, signal }),
       (outcome) => (outcome.kind === "done" ? `exit ${outcome.result.code}` : outcome.kind),
     );
     if (end.kind === "done") return end.result;

@@ -14,6 +14,7 @@ export interface ScriptCall extends ScriptErrorContext {
   readonly answerBytes?: number;
   /** The path that the call changes, as returned by `toScriptPath`. Its directories are checked once for all tasks in the script. */
   readonly changes?: string;
+  readonly isQuery?: boolean;
   readonly ahead?: Task["ahead"];
   readonly alike?: Task["alike"];
   /** The response kinds that count as success. */
@@ -61,11 +62,22 @@ export async function callScriptChain(
   }
 }
 
-function taskOf({ call, object, args = [], values, input, answerBytes, ahead, alike }: ScriptCall): Task {
+function taskOf({
+  call,
+  object,
+  args = [],
+  values,
+  input,
+  answerBytes,
+  ahead,
+  alike,
+  isQuery = false,
+}: ScriptCall): Task {
   return {
     // The activity already names the node.
     label: `${call} ${object.replace(/^file:[^:]*:/, "")}`,
     text: `${assign(values)}\n${[call, ...args.map(quote)].join(" ")}`,
+    isQuery,
     ...(input && { input }),
     ...(answerBytes !== undefined && { answerBytes }),
     ...(ahead && { ahead }),

@@ -7,6 +7,8 @@ import { parseScriptResponses, type ScriptResponse } from "./parse-responses.ts"
 export interface Task {
   /** See `ShellOptions.label`. */
   readonly label?: string;
+  /** See `ShellOptions.isQuery`. */
+  readonly isQuery?: boolean;
   /** Assignments and one call of a function in the prelude. */
   readonly text: string;
   /** The task's standard input. Default: empty. */
@@ -48,8 +50,10 @@ interface QueuedChain {
  */
 export const callsAtOnce = 256;
 
-/** Limits the size of a script, and the work affected by one lost connection. The reads of a kubeadm profile fit in one. */
+/** Limits the size of a script, and the work affected by one lost connection. */
 const maxTasks = 80;
+/** The limit for a script that only reads. The first reads of a kubeadm node fit in one. */
+const maxQueries = 160;
 const maxInputBytes = 8 * 1024 * 1024;
 const defaultResponseBytes = 64 * 1024;
 
@@ -65,6 +69,8 @@ export function openScriptQueue(host: Host, prelude: string): ScriptQueue {
     while (waiting.length > 0) {
       const batch = waiting.splice(0, batchLength(waiting));
       await runBatch(host, prelude, batch);
+      // Let the callers submit all tasks that follow from the responses.
+      if (waiting.length > 0) await new Promise((resolve) => setImmediate(resolve));
     }
     isRunning = false;
   }
@@ -90,10 +96,12 @@ export function openScriptQueue(host: Host, prelude: string): ScriptQueue {
 function batchLength(waiting: readonly QueuedChain[]): number {
   let inputBytes = 0;
   let count = 0;
+  let limit = maxQueries;
   const end = waiting.findIndex(({ tasks }, index) => {
     inputBytes += tasks.reduce((sum, { input }) => sum + (input?.length ?? 0), 0);
     count += tasks.length;
-    return index > 0 && (count > maxTasks || inputBytes > maxInputBytes);
+    if (!tasks.every(({ isQuery }) => isQuery)) limit = maxTasks;
+    return index > 0 && (count > limit || inputBytes > maxInputBytes);
   });
   return end === -1 ? waiting.length : end;
 }
@@ -107,7 +115,14 @@ async function runBatch(host: Host, prelude: string, batch: readonly QueuedChain
     const text = aheadOf(tasks) + scriptOf(batch.map((one) => one.tasks));
     const scriptTimeoutMs = timeoutMs + tasks.length * taskMs;
     const label = `${tasks[0]?.label ?? "sh"}${tasks.length > 1 ? ` +${tasks.length - 1}` : ""}`;
-    const result = await host.sh(prelude + text, { label, input, limitBytes, timeoutMs: scriptTimeoutMs });
+    const isQuery = tasks.every((task) => task.isQuery);
+    const result = await host.sh(prelude + text, {
+      label,
+      isQuery,
+      input,
+      limitBytes,
+      timeoutMs: scriptTimeoutMs,
+    });
     const responses = parseScriptResponses(result.stdout);
     const retries: QueuedChain[] = [];
     let first = 0;

@@ -1,4 +1,5 @@
-// A pool of shells. Each running script has a shell to itself; when all are busy, scripts wait in order of arrival.
+// A pool of shells. Overlapping queries share one shell, and any other script has a shell to itself. When all are busy, scripts
+// wait in order of arrival.
 import type { FrameOutcome, FrameOptions, FrameShell } from "./frame-shell.ts";
 
 export interface PoolOptions {
@@ -16,8 +17,19 @@ export type PoolOutcome = FrameOutcome & { readonly isTerminated?: boolean };
 
 export interface ShellPool {
   run(script: string, options: FrameOptions): Promise<PoolOutcome>;
+  /** Sends a script that changes nothing behind the other pending queries, without waiting for their responses. */
+  query(script: string, options: Omit<FrameOptions, "signal">): Promise<PoolOutcome>;
+  /** Opens a shell unless one is idle. */
+  prepare(): Promise<void>;
   /** Closes all shells. Running scripts lose their shell. */
   close(): Promise<void>;
+}
+
+interface Pipeline {
+  readonly shell: Promise<FrameShell>;
+  pending: number;
+  /** Set once a query has exceeded a limit, which ends the shell. */
+  termination?: Promise<boolean>;
 }
 
 const graceMs = 1000;
@@ -27,6 +39,8 @@ export function createShellPool({ size, open, isFull, terminate }: PoolOptions):
   const all = new Set<FrameShell>();
   const waiting: (() => void)[] = [];
   let free = size;
+  let isClosed = false;
+  let pipeline: Pipeline | null = null;
   let opening: Promise<unknown> = Promise.resolve();
   /** The latest failure to open a shell while the pool had none. */
   let failure: { readonly error: unknown } | null = null;
@@ -101,12 +115,51 @@ export function createShellPool({ size, open, isFull, terminate }: PoolOptions):
       forget(shell);
       return { ...end, isTerminated };
     } finally {
-      if (all.has(shell)) idle.push(shell);
-      releasePermit();
+      release(shell);
+    }
+  }
+
+  function release(shell: FrameShell): void {
+    if (all.has(shell)) idle.push(shell);
+    releasePermit();
+  }
+
+  async function query(script: string, options: Omit<FrameOptions, "signal">): Promise<PoolOutcome> {
+    // A steady flow of queries must not keep the shell from a script that waits for it.
+    if (pipeline === null || waiting.length > 0) pipeline = { shell: take(), pending: 0 };
+    return (await runInPipeline(pipeline, script, options)) ?? query(script, options);
+  }
+
+  /** Returns null if the shell was terminated because of another query. */
+  async function runInPipeline(
+    own: Pipeline,
+    script: string,
+    options: Omit<FrameOptions, "signal">,
+  ): Promise<PoolOutcome | null> {
+    const retire = (): void => {
+      if (pipeline === own) pipeline = null;
+    };
+    own.pending += 1;
+    let shell: FrameShell | undefined;
+    try {
+      shell = await own.shell;
+      const end = await shell.run(script, { ...options, signal: undefined });
+      if (end.kind === "done") return end;
+      retire();
+      if (own.termination) return (await own.termination) && !isClosed ? null : { kind: "lost", words: "" };
+      const isTerminated = end.kind !== "lost" && (await (own.termination = terminate(shell)));
+      forget(shell);
+      return { ...end, isTerminated };
+    } finally {
+      if (--own.pending === 0) {
+        retire();
+        if (shell) release(shell);
+      }
     }
   }
 
   async function close(): Promise<void> {
+    isClosed = true;
     await opening;
     const shells = [...all];
     await Promise.all(shells.map(async (shell) => shell.end(graceMs)));
@@ -114,5 +167,5 @@ export function createShellPool({ size, open, isFull, terminate }: PoolOptions):
     idle.length = 0;
   }
 
-  return { run, close };
+  return { run, query, prepare: async () => release(await take()), close };
 }

@@ -11,6 +11,8 @@ export interface ShellOptions {
   /** Maximum size of standard output. Default 16 MiB. */
   readonly limitBytes?: number;
   readonly signal?: AbortSignal | undefined;
+  /** Marks a short script that changes nothing. It may share a round trip with other queries, and may be repeated (ADR 0046). */
+  readonly isQuery?: boolean;
 }
 
 export interface ShellResult {

@@ -4,6 +4,7 @@ import type { ObjectReading } from "../../core/checks/facts.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import type { Capabilities } from "../../core/model/cluster/capabilities.ts";
 import type { RunningCommand } from "../../core/model/cluster/processes.ts";
+import type { StoredMember } from "../../core/model/pki/inventory.ts";
 import type { Reason } from "../../core/model/reason.ts";
 import type { ReadFileRange } from "./store.ts";
 
@@ -17,4 +18,6 @@ export interface NodeView extends Pick<Capabilities, "storesObjects"> {
   running(): Promise<readonly RunningCommand[]>;
   /** Reads part of a file that is too large to read whole, without caching. Absent when reading the output of `perennial collect`. */
   readonly readRange?: ReadFileRange | undefined;
+  /** Caches the members in etcd's database by its path. Ranges cannot be cached, because etcd reuses pages. */
+  readonly storedMembers?: Map<string, Promise<readonly StoredMember[] | null>>;
 }

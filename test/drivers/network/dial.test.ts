@@ -3,10 +3,12 @@ import { once } from "node:events";
 import { request } from "node:https";
 import { connect, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { type Dial, tlsOver } from "../../../src/drivers/network/dial.ts";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { type Dial, dialThrough, tlsOver } from "../../../src/drivers/network/dial.ts";
+import { unreachable } from "../../../src/drivers/network/grpc-connect.ts";
 import { requestHttp } from "../../../src/drivers/network/http-request.ts";
 import { openProbes, sendHttpRequest } from "../../../src/drivers/network/probes.ts";
+import { withRelay } from "../../../src/drivers/ssh/relay.ts";
 import { subscribeToActivities } from "../../../src/drivers/system/activities.ts";
 import { makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import { neverMs, setDeadlines } from "../../support/deadlines.ts";
@@ -80,4 +82,20 @@ describe("a route that opens after the deadline", () => {
     expect(await openProbes({ dial }).checkHealth(endpoint, "/readyz")).not.toHaveProperty("isSilent");
     expect(outcomes).toEqual(["unknown"]);
   });
+});
+
+it("starts no relay for a connection that its caller has given up", async () => {
+  const sh = vi.fn<() => Promise<never>>(() => Promise.reject(new Error("unexpected script")));
+  const forward = async (_: unknown, signal?: AbortSignal): Promise<never> => {
+    await once(signal!, "abort");
+    throw signal!.reason;
+  };
+  const streams = withRelay({ name: "m1", sh, forward, usesSudo: false, openShell: sh });
+  const caller = new AbortController();
+  const target = { kind: "unix", path: "/unused" } as const;
+  const pending = dialThrough({ name: "m1", sh, ...streams })(target, caller.signal);
+  caller.abort(unreachable(target, new Error("closed")));
+  await expect(pending).rejects.toBe(caller.signal.reason);
+  await sleep(0);
+  expect(sh).not.toHaveBeenCalled();
 });

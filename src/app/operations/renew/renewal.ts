@@ -53,7 +53,9 @@ interface SingleNodeAdvice {
  */
 export function planRenewal(target: Target, asked: RenewalRequest): Promise<PlannedRenewal> {
   const hasStep = asked.advice === "next-step";
-  return withSnapshot(target, { ...listPlanNeeds(target, asked), runs: hasStep }, async (snapshot) => {
+  const needs = listPlanNeeds(target, asked);
+  const live = { ...needs.live, earlyApi: asked.request.copies !== "none" };
+  return withSnapshot(target, { ...needs, live, runs: hasStep }, async (snapshot) => {
     const whole = withPlanFacts(snapshot);
     const request = withNamedSecrets(whole.facts, withPathsResolved(whole.facts, asked.request));
     const { plan, unwritable } = await planFrom(whole, { ...asked, request }).catch((error: unknown) => {

@@ -88,7 +88,10 @@ export async function applyPlan(
     // Record the paths before the run, so that they are also recorded if the run is interrupted and resumed.
     await rememberPaths(target, plan);
     const clusterFile = target.kind === "cluster" ? target.path : undefined;
-    return runPlan(ports, plan, { ...options, overruled, keys, clusterFile });
+    // Deferred certificates get the RSA keys that were generated in advance. A fast key, as for etcd's client, must not wait for those.
+    const generate: KeyGenerator["generate"] = (spec) =>
+      (spec.kind === "rsa" ? maker : ports.keys).generate(spec);
+    return runPlan({ ...ports, keys: { generate } }, plan, { ...options, overruled, keys, clusterFile });
   };
   return withPlan(target, plan, run, recent?.inventories);
 }

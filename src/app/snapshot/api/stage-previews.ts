@@ -1,17 +1,20 @@
 // Reads the API objects that the stages of a renewal would change.
+import { isDeepStrictEqual } from "node:util";
 import type { LiveFacts } from "../../../core/model/cluster/live.ts";
 import { isFailure } from "../../../core/model/observation.ts";
+import { isExpired } from "../../../core/model/pki/validity.ts";
 import type { CopyStage, Survey } from "../../../core/model/plan/stage.ts";
 import { type Reason, makeReason } from "../../../core/model/reason.ts";
 import { unreachedSurvey } from "../../../core/plan/copies/stage-plan.ts";
 import { draftStages } from "../../../core/plan/copies/stages.ts";
 import type { ShareLists } from "../../../drivers/kubernetes/shared-lists.ts";
+import { systemClock } from "../../../drivers/system/system-ports.ts";
 import { describeGate } from "../../../engine/stages/gate.ts";
 import { type SearchObserver, previewStage } from "../../../engine/stages/survey.ts";
 import { openClusterApis } from "../../target/cluster-apis.ts";
 import type { SnapshotWithFacts } from "../snapshot.ts";
 
-type ReadNodes = Pick<SnapshotWithFacts, "target" | "facts" | "live" | "store">;
+type ReadNodes = Pick<SnapshotWithFacts, "target" | "facts" | "live" | "store" | "earlyApi">;
 
 /**
  * Returns the stages of a renewal that update Kubernetes API objects and restart workloads. Returns an empty list for a hosted
@@ -40,14 +43,16 @@ interface PreviewOptions {
 
 /** Searches the API of each stage for the objects and workloads that the stage would select now. */
 export function previewStages(
-  { target, facts, live, store }: ReadNodes,
+  { target, facts, live, store, earlyApi }: ReadNodes,
   stages: readonly CopyStage[],
   { signal, observer, share }: PreviewOptions = {},
 ): Promise<readonly Survey[]> {
   const preview = async (stage: CopyStage): Promise<Survey> => {
     const isOwn = stage.id === "copies";
+    const [first] = isOwn && stage.place.id === "cluster" ? stage.place.servers : [];
+    const connected = earlyApi && isDeepStrictEqual(first, earlyApi.server) ? await earlyApi.client : null;
     const search = (lists: ShareLists): Promise<Survey> =>
-      previewStage({ apis: openClusterApis(target, store, lists), store }, stage, {
+      previewStage({ apis: openClusterApis(target, store, { share: lists, connected }), store }, stage, {
         at: facts.at,
         ...(isOwn && { observer }),
         ...(signal && { signal }),
@@ -77,9 +82,8 @@ function whyDown(live: readonly LiveFacts[], node: string): Reason | null {
   const [listener] =
     own?.inventory.processes.find(({ consumer }) => consumer === "kube-apiserver")?.endpoints ?? [];
   const served = listener && own?.served.get(listener.id);
-  return served && isFailure(served)
-    ? served.reason
-    : process?.state === "running"
-      ? (process.healthFailure?.reason ?? null)
-      : null;
+  if (served && isFailure(served)) return served.reason;
+  if (process?.state === "running" && process.healthFailure) return process.healthFailure.reason;
+  // TLS uses the real time, even if certificates are evaluated at another.
+  return served && isExpired(served, systemClock.now()) ? makeReason("server-certificate-expired") : null;
 }

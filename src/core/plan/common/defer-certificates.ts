@@ -36,6 +36,12 @@ export function listDeferredPhases({ phases }: Pick<Plan, "phases">): readonly P
   return first < 0 ? [] : phases.slice(first).filter(({ id }) => id === "issue" || id === "stage");
 }
 
+/** Returns a plan without the phases of {@link listDeferredPhases}. */
+export function omitDeferredPhases(plan: Plan): Plan {
+  const deferred = listDeferredPhases(plan);
+  return { ...plan, phases: plan.phases.filter((phase) => !deferred.includes(phase)) };
+}
+
 /** Returns the addresses that a step reads to issue a certificate or to compose a file. */
 export function listSources(step: Step): readonly string[] {
   if (step.kind === "issue")

@@ -1,6 +1,7 @@
 // Determines the members of a node's etcd cluster, from the member's database if it is readable and otherwise from its manifest.
 import { posix } from "node:path";
 import { resolveHostPath, type StaticPod } from "../../../core/formats/manifest.ts";
+import { getOrCompute } from "../../../core/model/memoize.ts";
 import type { Consumer, StoredMember } from "../../../core/model/pki/inventory.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 import type { ReadRange } from "../../etcd/bolt-reader.ts";
@@ -35,11 +36,22 @@ export async function etcdMembership(
   const database = etcdDatabase(view, pod);
   const isOwn = ({ name, peerUrl }: StoredMember): boolean =>
     name === flagValue(pod, "name") || peerUrl === flagValue(pod, "initial-advertise-peer-urls");
-  const stored = (database && (await readStoredMembers(database.read)))?.map((member): StoredMember =>
+  const stored = (database && (await readMembersOnce(view, database.path)))?.map((member): StoredMember =>
     isOwn(member) ? { ...member, isOwn: true } : member,
   );
   const members =
     stored?.length ??
     (flagValue(pod, "initial-cluster") ?? "").split(",").filter((text) => text !== "").length;
   return { ...(members > 1 && { members }), ...(stored && { storedMembers: stored }) };
+}
+
+/** Returns the members in the database at `path`, or null if it cannot be read. */
+export async function readMembersOnce(
+  { readRange, storedMembers = new Map() }: NodeView,
+  path: string,
+): Promise<readonly StoredMember[] | null> {
+  if (readRange === undefined) return null;
+  return getOrCompute(storedMembers, path, () =>
+    readStoredMembers((offset, length) => readRange(path, offset, length)),
+  );
 }

@@ -43,6 +43,12 @@ export async function findMountingPods(
   );
 }
 
+/** Reads the files that the containers refer to, so that {@link findMountingPods} finds them in the view's cache. */
+export async function prefetchMountedFiles(view: NodeView): Promise<void> {
+  const containers = await podContainers(view, undefined);
+  await Promise.all(containers.map((container) => resolveProcessFiles(view, [commandOf(container)])));
+}
+
 function commandOf({
   container,
   source,

@@ -9,6 +9,12 @@ import { parseContainerJson, dockerContainersDirectory, parseDockerMounts, type 
 /** The directory in which containerd keeps the OCI bundle of each running container. */
 export const containerdTasks = "/run/containerd/io.containerd.runtime.v2.task/k8s.io";
 
+/** A directory with one subdirectory for each container, and the name of the description in it. */
+type ContainerFiles = readonly [directory: string, file: string];
+
+const containerdFiles: ContainerFiles = [containerdTasks, "config.json"];
+const dockerFiles: ContainerFiles = [dockerContainersDirectory, "config.v2.json"];
+
 export interface PodContainer extends ApiPod {
   readonly podUid: string;
   /** The file that describes the container. */
@@ -26,8 +32,8 @@ export async function podContainers(
   kubeletSocket: string | undefined,
 ): Promise<readonly PodContainer[]> {
   const [ofContainerd, ofDocker] = await Promise.all([
-    readAll(view, containerdTasks, "config.json"),
-    readAll(view, dockerContainersDirectory, "config.v2.json"),
+    readAll(view, containerdFiles),
+    readAll(view, dockerFiles),
   ]);
   const socket =
     kubeletSocket?.includes("containerd") === true ? kubeletSocket : "/run/containerd/containerd.sock";
@@ -49,19 +55,21 @@ export function qualifiedConsumer(original: Consumer): Consumer {
 
 type ContainerDescription = readonly [source: string, description: Json];
 
-async function readAll(
-  view: NodeView,
-  directory: string,
-  file: string,
-): Promise<readonly ContainerDescription[]> {
+/** Returns the paths that {@link podContainers} reads. */
+export async function listContainerFiles(view: NodeView): Promise<readonly string[]> {
+  return [...(await listPaths(view, containerdFiles)), ...(await listPaths(view, dockerFiles))];
+}
+
+async function listPaths(view: NodeView, [directory, file]: ContainerFiles): Promise<readonly string[]> {
+  return (await listDirectoryOrEmpty(view, directory)).map((id) => `${directory}/${id}/${file}`);
+}
+
+async function readAll(view: NodeView, files: ContainerFiles): Promise<readonly ContainerDescription[]> {
   const all = await Promise.all(
-    (await listDirectoryOrEmpty(view, directory)).map(
-      async (id): Promise<readonly ContainerDescription[]> => {
-        const source = `${directory}/${id}/${file}`;
-        const reading = await view.read(source);
-        return reading.state === "present" ? [[source, parseContainerJson(Buffer.from(reading.bytes))]] : [];
-      },
-    ),
+    (await listPaths(view, files)).map(async (source): Promise<readonly ContainerDescription[]> => {
+      const reading = await view.read(source);
+      return reading.state === "present" ? [[source, parseContainerJson(Buffer.from(reading.bytes))]] : [];
+    }),
   );
   return all.flat();
 }

@@ -61,7 +61,7 @@ export async function remoteFacts(host: Host, options: RemoteFactsOptions = {}):
   const args = paths.map((path) => quote(posix.normalize(path)));
   const text = `programs=${quote(programs.join(" "))}\nfacts ${args.join(" ")}`;
   const sentAt = now();
-  const [kind, ...fields] = await queue.run({ label: "host-facts", text });
+  const [kind, ...fields] = await queue.run({ label: "host-facts", isQuery: true, text });
   const receivedAt = now();
   const [time = "", hostname = "", boot = "", machine = "", id = "", missing = "", ...disks] =
     fields.map(decodeScriptField);

@@ -33,6 +33,7 @@ export async function readRemote(
   const [kind, ...fields] = await files.run({
     object,
     call: "read_file",
+    isQuery: true,
     values: { path, limit: limitBytes, labelled },
     alike: { text: `${assign({ limit: limitBytes, labelled })}\nread_files`, word: path },
     limitBytes,
@@ -95,7 +96,7 @@ export async function listRemote(
   const alike = { text: "list_folders", word: path };
   const request = { object, call: "list_folder", values: { path }, alike, results: ["names", "absent"] };
   try {
-    const [kind, ...names] = await files.run({ ...request, answerBytes: 4 * 1024 * 1024 });
+    const [kind, ...names] = await files.run({ ...request, isQuery: true, answerBytes: 4 * 1024 * 1024 });
     return kind === "absent" ? null : names.map(decodeFileName).sort();
   } catch (error) {
     if (isAppError(error, "store-unreadable") && isSystemCode(error.params.reason, "ENOTDIR")) return null;

@@ -93,6 +93,7 @@ async function callState(state: State, wanted: StateCall): Promise<ScriptRespons
   const variables = assign({ file: file === "" ? "." : file, parent, ...values });
   const response = await state.queue.run({
     label: posix.join(state.path, file),
+    isQuery: call === "state_read" || call === "state_list",
     text: `${makeInner}${before}${variables}\n${call}`,
     ...(input && { input }),
     ...(answerBytes !== undefined && { answerBytes }),

@@ -19,6 +19,7 @@ import {
 import { renewSelfSigned } from "../../../core/pki/self-signed.ts";
 import { keyMatches } from "../../../core/pki/verify.ts";
 import { authoritySlotOf, findAuthority, issuedHere } from "../../../core/plan/ca/authority.ts";
+import { omitDeferredPhases } from "../../../core/plan/common/defer-certificates.ts";
 import { isTemplate } from "../../../core/plan/common/slot-template.ts";
 import { isAuthorityStep, issueSteps } from "../../../core/plan/common/steps.ts";
 import { oldCertificate } from "../../../core/plan/common/verify-set.ts";
@@ -65,14 +66,15 @@ async function issueAll(context: RunContext, steps: readonly IssueStep[]): Promi
 
 /**
  * Starts generating the private keys that the plan needs, in the background. `begun` holds the keys whose generation was started
- * earlier. A generation error is thrown only when the key is awaited.
+ * earlier. A generation error is thrown only when the key is awaited. The keys of deferred certificates are left out, because they
+ * would take CPU time from the recovery.
  */
 export function startKeys(
   ports: Pick<EnginePorts, "keys">,
   plan: Plan,
   begun: RunMemory["keys"] = new Map(),
 ): RunMemory["keys"] {
-  for (const step of issueSteps(plan)) {
+  for (const step of issueSteps(omitDeferredPhases(plan))) {
     if (step.key.mode !== "generate" || step.sameAs !== undefined || begun.has(step.id)) continue;
     const key = ports.keys.generate(parseKeySpec(step.key.algorithm));
     key.catch(() => {});
