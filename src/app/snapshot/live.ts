@@ -78,7 +78,7 @@ export async function readLive(stored: Snapshot, needs: Needs, ended: AbortSigna
     wanted.commands ?? {},
     [...inventories.values()].flatMap(({ processes }) => processes),
   );
-  const earlyApi = wanted.earlyApi === true ? connectEarly({ ...stored, facts }, ended) : undefined;
+  const earlyApi = wanted.earlyApi && connectEarly({ ...stored, facts }, wanted.earlyApi, ended);
   const silentServers = new Set<string>();
   const [clock, etcd, probed, signed] = await allInOrder([
     wanted.clocks === true ? readClocks({ ...stored, facts }, silentServers) : undefined,

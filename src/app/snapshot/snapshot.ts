@@ -4,6 +4,7 @@ import type { Facts, SuppliedAuthorityKey } from "../../core/checks/facts.ts";
 import { mergeFacts } from "../../core/checks/merge-facts.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import type { ApiEndpoint } from "../../core/model/cluster/api-endpoint.ts";
+import type { Availability } from "../../core/model/cluster/availability.ts";
 import type { LiveFacts, CommandsByProcess } from "../../core/model/cluster/live.ts";
 import type { MemberReading, OutsideMember } from "../../core/model/cluster/quorum.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
@@ -158,7 +159,7 @@ export interface LiveNeeds {
   readonly endpoints?: boolean;
   readonly clocks?: boolean;
   /** Connections to the API for a preview that follows in the same snapshot. */
-  readonly earlyApi?: boolean;
+  readonly earlyApi?: { readonly expectsKubeletRestarts: boolean } | undefined;
   /** The certificate lifetime from the cluster file or from kubeadm's configuration. */
   readonly validity?: boolean;
   /** The address of a CA key that the operator supplies. */
@@ -173,6 +174,8 @@ export interface EarlyApi {
   readonly server: ApiAccess;
   /** Null if the server was not ready. Await it only after the server was found healthy, so that an outage does not wait for it. */
   readonly client: Promise<KubeClient | null>;
+  /** The pods and their groups on all nodes of the snapshot. Null if they were not requested, or could not be read. */
+  readonly availability: Promise<Availability | null>;
 }
 
 /** The results for {@link LiveNeeds}. Whatever was not needed is empty or absent. */

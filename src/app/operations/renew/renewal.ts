@@ -54,7 +54,8 @@ interface SingleNodeAdvice {
 export function planRenewal(target: Target, asked: RenewalRequest): Promise<PlannedRenewal> {
   const hasStep = asked.advice === "next-step";
   const needs = listPlanNeeds(target, asked);
-  const live = { ...needs.live, earlyApi: asked.request.copies !== "none" };
+  const { copies, all } = asked.request;
+  const live = { ...needs.live, earlyApi: copies === "none" ? undefined : { expectsKubeletRestarts: all } };
   return withSnapshot(target, { ...needs, live, runs: hasStep }, async (snapshot) => {
     const whole = withPlanFacts(snapshot);
     const request = withNamedSecrets(whole.facts, withPathsResolved(whole.facts, asked.request));

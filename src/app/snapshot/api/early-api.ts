@@ -4,19 +4,39 @@ import { findServers } from "../../../core/plan/copies/stages.ts";
 import { readAhead } from "../../../drivers/kubernetes/read-ahead.ts";
 import { openThroughNode } from "../../target/cluster-apis.ts";
 import { placeOfNode } from "../../target/target.ts";
-import type { EarlyApi, SnapshotWithFacts } from "../snapshot.ts";
+import type { EarlyApi, LiveNeeds, SnapshotWithFacts } from "../snapshot.ts";
+import { openAdminAccess } from "./admin-access.ts";
 
 /** Connects to the server that a preview would try first, unless it is on this machine. `signal` closes the connections. */
 export function connectEarly(
-  { target, facts, nodes, store }: SnapshotWithFacts,
+  snapshot: SnapshotWithFacts,
+  { expectsKubeletRestarts }: NonNullable<LiveNeeds["earlyApi"]>,
   signal: AbortSignal,
 ): EarlyApi | undefined {
+  const { target, facts, nodes, store } = snapshot;
   const live = nodes.flatMap((node) => node.live?.facts ?? []);
   const [server] = findServers({ facts, live, replaced: new Set() });
   if (server === undefined || target.kind !== "cluster") return undefined;
   if (placeOfNode(target, server.node).isRemote !== true || listLostAddresses(facts, server.node).length > 0)
     return undefined;
   const client = openThroughNode(target, store, server).then((opened) => readAhead(opened, signal));
+  const availability = expectsKubeletRestarts
+    ? readAvailability(snapshot, server.node, signal)
+    : Promise.resolve(null);
   // After a failure, each reader connects separately and reports its own error.
-  return { server, client: client.catch(() => null) };
+  return { server, client: client.catch(() => null), availability: availability.catch(() => null) };
+}
+
+async function readAvailability(
+  { facts, nodes, store }: SnapshotWithFacts,
+  through: string,
+  signal: AbortSignal,
+): EarlyApi["availability"] {
+  const live = nodes.find(({ name }) => name === through)?.live;
+  const access = live && (await openAdminAccess({ facts, live: live.facts }, { store }));
+  if (!live || !access) return null;
+  const found = await live.port.api
+    .availability({ ...access.proof, nodes: nodes.map(({ name }) => name), scope: "groups" }, signal)
+    .finally(() => access.forget());
+  return "failure" in found ? null : found;
 }

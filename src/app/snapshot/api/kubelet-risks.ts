@@ -2,6 +2,7 @@
 import { isSlotRefused } from "../../../core/checks/facts.ts";
 import { listUnprotected } from "../../../core/checks/restart/kubelet-batches.ts";
 import type { NodeName } from "../../../core/model/address.ts";
+import type { Availability } from "../../../core/model/cluster/availability.ts";
 import { hasHealthyApiServer } from "../../../core/model/cluster/live.ts";
 import { distinct } from "../../../core/model/distinct.ts";
 import type { EndpointNotice } from "../../../core/model/plan/notice.ts";
@@ -21,23 +22,31 @@ export async function withKubeletRisks(snapshot: SnapshotWithFacts, plan: Plan):
 
 /** Only a healthy API server is queried, so that this cannot delay a recovery. */
 export async function readKubeletRisks(
-  { facts, nodes, store }: SnapshotWithFacts,
+  { facts, nodes, store, earlyApi }: SnapshotWithFacts,
   restarted: readonly NodeName[],
 ): Promise<readonly EndpointNotice[]> {
   for (const { live, name } of restarted.length === 0 ? [] : nodes) {
     if (!live || !hasHealthyApiServer(live.facts) || isSlotRefused(facts, `${name}/apiserver`)) continue;
+    const isReadEarly =
+      earlyApi?.server.node === name && nodes.every((node) => restarted.includes(node.name));
+    const early = isReadEarly ? await earlyApi.availability : null;
+    if (early) return toNotices(early);
     const access = await openAdminAccess({ facts, live: live.facts }, { store });
     if (access === null) continue;
     const found = await live.port.api
       .availability({ ...access.proof, nodes: restarted, scope: "groups" })
       .finally(() => access.forget());
     if ("failure" in found) return [{ code: "kubelet-risks-unknown", reason: found.failure }];
-    const warnings = found.nodes.flatMap((node) => listUnprotected(node, found.groups));
-    const risks = (["only-endpoints", "budget-exceeded"] as const).flatMap((code) => {
-      const names = distinct(warnings.flatMap((one) => (one.code === code ? one.names : [])));
-      return names.length === 0 ? [] : { code, names: names.toSorted() };
-    });
-    return found.unread ? [...risks, { code: "kubelet-risks-unknown", reason: found.unread }] : risks;
+    return toNotices(found);
   }
   return [];
+}
+
+function toNotices(found: Availability): readonly EndpointNotice[] {
+  const warnings = found.nodes.flatMap((node) => listUnprotected(node, found.groups));
+  const risks = (["only-endpoints", "budget-exceeded"] as const).flatMap((code) => {
+    const names = distinct(warnings.flatMap((one) => (one.code === code ? one.names : [])));
+    return names.length === 0 ? [] : { code, names: names.toSorted() };
+  });
+  return found.unread ? [...risks, { code: "kubelet-risks-unknown", reason: found.unread }] : risks;
 }
