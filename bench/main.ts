@@ -113,13 +113,15 @@ async function main(): Promise<void> {
   delete process.env["NODE_EXTRA_CA_CERTS"];
   delete process.env["NODE_OPTIONS"];
   runCommand(process.execPath, [join(root, "scripts/build.mjs")]);
-  for (const name of positionals.length > 0 ? positionals.filter(isPartName) : partNames)
-    await measurePart(name, values["dry-run"] === true);
+  try {
+    for (const name of positionals.length > 0 ? positionals.filter(isPartName) : partNames)
+      await measurePart(name, values["dry-run"] === true);
+  } finally {
+    await distant.close();
+  }
 }
 
-main()
-  .finally(() => distant.close())
-  .catch((error: unknown) => {
-    console.error(error);
-    process.exitCode = 1;
-  });
+main().catch((error: unknown) => {
+  console.error(error);
+  process.exitCode = 1;
+});

@@ -12,6 +12,7 @@ import {
   readdirSync,
   rmdirSync,
   rmSync,
+  statSync,
   unlinkSync,
   writeFileSync,
 } from "node:fs";
@@ -26,7 +27,7 @@ import { isGone } from "../system/processes.ts";
  * The maximum length of the parent path. sun_path has 104 bytes on macOS, including the NUL, and ssh appends a dot and 16
  * characters to the socket name `m` while creating it.
  */
-const longestBase = 104 - 1 - "/perennial-ssh-4194304-XXXXXX/m".length - 17;
+const longestBase = 104 - 1 - "/perennial-ssh-4194304-NNNNXXXXXX/m".length - 17;
 /** The subdirectory for the sockets of another user, who cannot replace it with a link. */
 const userDirectory = "u";
 const prefix = "perennial-ssh-";
@@ -73,7 +74,13 @@ export function createRuntimeDirectory(options: RuntimeDirectoryOptions): Runtim
 }
 
 function createIn(base: string): string {
-  return mkdtempSync(join(base, `${prefix}${process.pid}-`));
+  return mkdtempSync(join(base, `${prefix}${process.pid}-${readNamespaceTag()}`));
+}
+
+/** Returns four characters that identify the PID namespace. Containers can share a directory without seeing each other's processes. */
+function readNamespaceTag(): string {
+  const path = "/proc/self/ns/pid";
+  return (existsSync(path) ? statSync(path).ino : 0).toString(36).padStart(4, "0").slice(-4);
 }
 
 function chooseBase({ owner, runsPrograms }: RuntimeDirectoryOptions): string {
@@ -122,9 +129,10 @@ function isOwn(path: string): boolean {
 }
 
 function sweep(base: string): void {
+  const ownTag = readNamespaceTag();
   for (const name of readdirSync(base)) {
-    const pid = /^perennial-ssh-(\d+)-\w{6}$/.exec(name)?.[1];
+    const [, pid, tag] = /^perennial-ssh-(\d+)-(\w{4})\w{6}$/.exec(name) ?? [];
     const path = join(base, name);
-    if (pid !== undefined && isGone(Number(pid)) && isOwn(path)) remove(path);
+    if (tag === ownTag && isGone(Number(pid)) && isOwn(path)) remove(path);
   }
 }
