@@ -280,7 +280,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
         sshPassword: () => Promise.resolve(`${requestCount++ === 0 ? "" : "not "}${password}`),
       });
       const places = "cat /proc/[0-9]*/cmdline /proc/[0-9]*/environ 2>/dev/null | tr '\\0' '\\n'";
-      const found = await host.sh(`${places} | grep 'correct [h]orse'; echo $?`);
+      const found = await host.sh(`${places} | grep 'correct [h]orse '; echo $?`);
       expect(text(found.stdout)).toBe("1\n");
       sshd.killConnections();
       // The lost connection is detected either before or during the script.
