@@ -7,6 +7,7 @@ import { measureBrowser } from "./parts/browser.ts";
 import { measureCluster, measureMesh } from "./parts/cluster.ts";
 import { measureDaemon } from "./parts/daemon.ts";
 import { openDistantParts } from "./parts/distant.ts";
+import { measureEndpoint } from "./parts/endpoints.ts";
 import { measureCheck, measureFiles } from "./parts/files.ts";
 import { measureHosts } from "./parts/hosts.ts";
 import { measureInCluster } from "./parts/in-cluster.ts";
@@ -35,7 +36,7 @@ type Measure<T> = (options: { readonly isDryRun: boolean }) => T | null | Promis
 
 const distant = openDistantParts();
 /** Matches the parts that measure the package, which has its own Node.js. */
-const packagedParts = /^(?:recover|distant|load)-/;
+const packagedParts = /^(?:recover|distant|load|behind)-/;
 
 const parts: { readonly [Name in PartName]: Measure<PartData[Name]> } = {
   "recover-one": () => measureCluster("recover-one"),
@@ -47,6 +48,9 @@ const parts: { readonly [Name in PartName]: Measure<PartData[Name]> } = {
   "load-all": () => measureCluster("load-all"),
   "load-authority": () => measureCluster("load-authority"),
   "load-rotate": () => measureCluster("load-rotate"),
+  "behind-kube-vip": () => measureEndpoint("kube-vip"),
+  "behind-keepalived": () => measureEndpoint("keepalived"),
+  "behind-nginx": () => measureEndpoint("nginx"),
   files: measureFiles,
   check: measureCheck,
   parse: measureParsing,

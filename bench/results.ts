@@ -3,6 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import type { BrowserResult } from "./parts/browser.ts";
 import type { DaemonResult } from "./parts/daemon.ts";
 import type { DistantResult } from "./parts/distant.ts";
+import type { EndpointResult } from "./parts/endpoints.ts";
 import type { CheckResult, FilesResult } from "./parts/files.ts";
 import type { HostsResult } from "./parts/hosts.ts";
 import type { LabResult } from "./parts/lab.ts";
@@ -29,6 +30,9 @@ export interface PartData {
   readonly "load-all": readonly LoadRound[];
   readonly "load-authority": readonly LoadRound[];
   readonly "load-rotate": readonly LoadRound[];
+  readonly "behind-kube-vip": EndpointResult;
+  readonly "behind-keepalived": EndpointResult;
+  readonly "behind-nginx": EndpointResult;
   readonly files: FilesResult;
   readonly check: CheckResult;
   readonly parse: readonly Comparison[];
@@ -60,6 +64,9 @@ export const partNames: readonly PartName[] = [
   "load-all",
   "load-authority",
   "load-rotate",
+  "behind-kube-vip",
+  "behind-keepalived",
+  "behind-nginx",
   "files",
   "check",
   "parse",

@@ -72,6 +72,19 @@ describe("the benchmarks", () => {
     );
   });
 
+  it.each([
+    [3000, "met"],
+    [3001, "**missed**"],
+  ])("judge an endpoint by the worse writer of the median round, with a gap of %i ms", (ms, result) => {
+    const rounds = [500, 9000, ms].map((worse) =>
+      [100, worse].map((longestGapMs) => ({ name: "", writes: 10, failed: 1, retried: 0, longestGapMs })),
+    );
+    const data = { version: "", jobs: [{ command: "renew", rounds }] };
+    const text = renderSections({ "behind-nginx": { on: "", data } }).join("\n");
+    expect(text).toContain("| 6 of 60 |");
+    expect(text).toContain(`<= 3 s: ${result}`);
+  });
+
   it("count failed writes, gaps and unhealthy members within a period", () => {
     const load: Load = {
       members: ["m1", "m2"],

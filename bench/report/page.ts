@@ -25,6 +25,7 @@ import {
   scrapeSection,
 } from "./daemon-sections.ts";
 import { distantPlanSection, distantRecoverySection, distantSnapshotSection } from "./distant-sections.ts";
+import { endpointSection } from "./endpoint-section.ts";
 import { largeClusterSection, rotateHostsSection } from "./scale-sections.ts";
 import { type Section, table } from "./table.ts";
 
@@ -38,6 +39,9 @@ const sections: { readonly [Name in PartName]: (data: PartData[Name]) => Section
   "load-all": (rounds) => maintenanceSection("`renew --all`", rounds),
   "load-authority": (rounds) => maintenanceSection("`renew --ca` for all three CAs", rounds),
   "load-rotate": (rounds) => maintenanceSection("`rotate all --finish`", rounds),
+  "behind-kube-vip": (data) => endpointSection("a substitute for kube-vip", data),
+  "behind-keepalived": (data) => endpointSection("keepalived", data),
+  "behind-nginx": (data) => endpointSection("nginx on the worker", data),
   files: filesSection,
   check: checkSection,
   parse: parseSection,
@@ -86,7 +90,7 @@ const introduction = [
       ],
       [
         "`HA_DIR`",
-        "A running [test cluster](../../test/e2e/cluster/README.md) for the `recover-*`, `distant-*` and `load-*` parts.",
+        "A running [test cluster](../../test/e2e/cluster/README.md) for the `recover-*`, `distant-*`, `load-*` and `behind-*` parts.",
       ],
       [
         "`PERENNIAL_E2E_PACKAGE`",
