@@ -30,6 +30,8 @@ export class MemoryEndpoint {
   private readonly kubeVipHolders = new Set(["m1"]);
   private readonly stoppedAt = new Map<string, number>();
   private turn = 0;
+  /** When each kube-vip was stopped, and may have announced the address for the last time. */
+  private readonly announcedAt = new Map<string, number>();
   private readonly many: ManyWorld;
   private readonly kind: MemoryEndpointKind;
 
@@ -92,7 +94,7 @@ export class MemoryEndpoint {
         readFacts: () => Promise.reject(new Error("not simulated")),
         holds: () => act(() => this.listTargets().includes(node)),
         retain: () => act(() => void this.retained.add(node)),
-        release: () => act(() => void this.retained.delete(node)),
+        release: () => act(() => this.release(node)),
       },
       api: {
         ...base.api,
@@ -134,8 +136,15 @@ export class MemoryEndpoint {
     };
   }
 
+  /** Clients follow the latest announcement, which the new holder repeats every 3 s. */
+  private release(node: string): void {
+    const sinceMs = this.many.live(node).elapsedMs - (this.announcedAt.get(node) ?? -Infinity);
+    if (this.retained.delete(node) && sinceMs <= 3000) this.interruptions.push(node);
+  }
+
   private recordStop(node: string, consumer: string): void {
     if (consumer === "keepalived") this.out.add(node);
+    if (consumer === "kube-vip") this.announcedAt.set(node, this.many.live(node).elapsedMs);
     // The restarted pod leads again if the Lease is still its own.
     if (consumer === "kube-vip" && this.lease !== node) this.kubeVipHolders.delete(node);
     if (consumer !== apiServer) return;

@@ -15,8 +15,11 @@ import { stopUnlessAccepted } from "./problems.ts";
 
 /** A standby reads kube-vip's Lease every 2 to 4.4 s by default. */
 const leaseTakeoverMs = 8000;
-/** Time for clients to follow the announcement, and for the old node to send its last responses. */
-const overlapMs = 500;
+/**
+ * Time for clients to follow the announcement, and for the old node to send its last responses. The old kube-vip may have announced
+ * the address after the new one, which repeats that every 3 s by default.
+ */
+const overlapMs = { keepalived: 500, "kube-vip": 4000 } as const;
 const retainSeconds = 60;
 const processSeconds = 30;
 const pollMs = 200;
@@ -106,7 +109,7 @@ async function startAgent(context: RunContext, { node, runBy: { consumer, unit }
 /** Runs `move`, which returns the new holder, while the old one keeps accepting connections. Returns whether there is a new one. */
 async function whileRetained(
   context: RunContext,
-  { vip: { address, endpoint }, agent: { node } }: VipOnNode,
+  { vip: { kind, address, endpoint }, agent: { node } }: VipOnNode,
   move: () => Promise<VipAgent | undefined>,
 ): Promise<boolean> {
   const { addresses, timer } = livePortsForNode(context, node);
@@ -114,7 +117,7 @@ async function whileRetained(
   const holder = await move();
   if (holder !== undefined) {
     context.emit({ type: "endpoint", state: "moved", node, address, to: holder.node });
-    await timer.sleep(overlapMs);
+    await timer.sleep(overlapMs[kind]);
   }
   await addresses?.release(address, endpoint.port);
   return holder !== undefined;
