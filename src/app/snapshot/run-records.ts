@@ -52,7 +52,8 @@ export async function readRunRecords(
   const state = remembered(opened);
   const [own, others] = await Promise.all([orError(state.list("runs")), orError(state.list("clusters"))]);
   // If the connection has failed, each further read would log in again.
-  if (isAppError(own) && "host" in own.params) throw own;
+  if (isAppError(own) && "host" in own.params)
+    return { state: failingState(state.path, own), clusters: [], lock: own };
   const clusters = isAppError(others) ? [] : others;
   if (!isAppError(own) && own.length === 0 && clusters.length === 0) return null;
   const { journalFile } = await import("../../engine/journal/journal.ts");
@@ -113,11 +114,13 @@ export function openOrDeferError(
     return open();
   } catch (error) {
     if (!isAppError(error)) throw error;
-    const refuse = async (): Promise<never> => {
-      throw error;
-    };
-    return { path, list: refuse, read: refuse };
+    return failingState(path, error);
   }
+}
+
+function failingState(path: string, error: AppError): ReadableState {
+  const refuse = (): Promise<never> => Promise.reject(error);
+  return { path, list: refuse, read: refuse };
 }
 
 /** Returns a view of a state directory that reads each file and lists each directory once. */
