@@ -108,6 +108,14 @@ describe.each(["kube-vip", "keepalived"] as const)("the virtual IP of %s", (kind
     expect([(await resume()).outcome, warnings()]).toEqual(["succeeded", ["m1 not-moved"]]);
   });
 
+  it("keeps working in the rollback of a run that could not move it", async () => {
+    const { run, rollback, endpoint, many, before } = behind(kind);
+    endpoint.deaf.add("m2").add("m3");
+    expect((await run()).error?.code).toBe("endpoint-not-ready");
+    expect([(await rollback()).outcome, endpoint.interruptions]).toEqual(["rolled-back", []]);
+    expect(many.trees()).toEqual(before);
+  });
+
   it("does not delay the renewal of an API server that has failed", async () => {
     const { run, endpoint, many, warnings } = behind(kind);
     endpoint.deaf.add("m2").add("m3");

@@ -15,6 +15,10 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
   ],
   "It needs backups as large as the disk, which cannot be copied; test/cli/old-backups.integration.test.ts runs it":
     ["finding old-runs-large: perennial runs prune"],
+  "It needs a virtual IP that cannot move; test/engine/endpoints.test.ts resumes and rolls back such a run": [
+    "error endpoint-not-ready: perennial resume",
+    "error endpoint-not-ready: perennial rollback",
+  ],
   "It needs a running cluster whose node has moved": [
     "error node-moved: perennial change",
     "step change-address: perennial change",

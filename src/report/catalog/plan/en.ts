@@ -111,7 +111,7 @@ const notices: MessagesOf<Notice> = {
   "nodes-unknown": (n) =>
     `failed to list the cluster's nodes from etcd's database (${n.reason}); any node that is not in this plan keeps the old endpoint`,
   "secondary-address": (n) =>
-    `removing ${n.from} from ${n.node} ${n.reason ? `may also delete ${n.to} (failed to check: ${n.reason})` : `would also delete ${n.to}`}; first set the sysctl net.ipv4.conf.all.promote_secondaries=1 there`,
+    `removing ${n.from} from ${n.node} ${n.reason ? `may also delete ${n.to} (failed to check: ${n.reason})` : `would also delete ${n.to}`}; first set that node's kernel parameter net.ipv4.conf.all.promote_secondaries=1`,
   "plugin-pods": (n) =>
     `once the old addresses are removed, restart these pods of the network plugin: ${n.pods.join(", ")}`,
   "plugin-annotations": (n) =>
@@ -121,7 +121,7 @@ const notices: MessagesOf<Notice> = {
   "plugin-unknown": (n) =>
     `failed to search the network plugin's settings for the old addresses (${n.reason ?? "the API is down"}); after the change, repeat the command with --dry-run`,
   "members-omitted": (n) =>
-    `these etcd members are left out: ${n.names.join(", ")}; after the change, remove the lost ones that etcdctl member list still shows`,
+    `these etcd members are left out: ${n.names.join(", ")}; after the change, remove the lost ones that are still in etcd's member list`,
   "peer-urls-kept": (n) =>
     `etcd ${n.version} keeps the old peer URLs in its database file, and etcd 3.6 would use them and could lose its quorum: upgrade every member to the latest 3.5 (at least 3.5.20) before 3.6`,
   "budgets-unknown": (n) =>
