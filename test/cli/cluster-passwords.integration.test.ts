@@ -11,7 +11,7 @@ import { builtCli, finished, type ProcessResult, runCli } from "../support/cli.t
 import { needs } from "../support/prerequisites.ts";
 import { startSshd, type Sshd } from "../support/sshd.ts";
 
-const login = "correct horse '\"$(x) \\";
+const login = "cluster login '\"$(x) \\";
 const sudoPassword = "right one for sudo";
 const open: Sshd[] = [];
 afterEach(async () => {
@@ -36,7 +36,7 @@ async function setUp(): Promise<Scene> {
   const places = "cat /proc/[0-9]*/cmdline /proc/[0-9]*/environ 2>/dev/null | tr '\\0' '\\n'";
   const lines = [
     "#!/bin/sh",
-    `${places} | grep -c -e 'correct [h]orse' -e 'right [o]ne for' >'${directory}/leaks'`,
+    `${places} | grep -c -e 'cluster [l]ogin' -e 'right [o]ne for' >'${directory}/leaks'`,
     "prompt= ; while :; do case $1 in -S) shift;; -p) prompt=$2; shift 2;; *) break;; esac; done",
     `for try in 1 2 3; do printf %s "$prompt" >&2; IFS= read -r given || exit 1; echo asked >>'${directory}/asked'`,
     `[ "$given" = '${sudoPassword}' ] && exec unshare -pf --mount-proc "$@"; echo 'Sorry, try again.' >&2; done; exit 1`,
@@ -80,7 +80,7 @@ describe("SSH and sudo passwords", needs("ssh-passwords"), () => {
     const { out, err } = await piped(args, `${login}\n${sudoPassword}\n`);
     expect(["login-refused", "sudo-refused", "host-unfit", "host-unreachable"]).not.toContain(errorIn(out));
     expect(readFileSync(join(directory, "leaks"), "utf8")).toBe("0\n");
-    for (const secret of ["correct horse", sudoPassword]) expect(out + err).not.toContain(secret);
+    for (const secret of ["cluster login", sudoPassword]) expect(out + err).not.toContain(secret);
   });
 
   it("fail the command if stdin has no line for them", async () => {
@@ -105,7 +105,7 @@ describe("SSH and sudo passwords", needs("ssh-passwords"), () => {
     const second = await runCli(["check", "-f", file, "-k", "-K", "-o", "json"], { secrets: [login, ""] });
     expect(errorIn(second.out)).toBe("sudo-refused");
     expect(readFileSync(join(directory, "asked"), "utf8")).toBe("asked\n");
-    expect(first.out + second.out + first.err + second.err).not.toMatch(/not this one|correct horse/);
+    expect(first.out + second.out + first.err + second.err).not.toMatch(/not this one|cluster login/);
   });
 
   it("have their flags named by the errors that need them, and are refused without -f", async () => {
