@@ -1,11 +1,12 @@
 // Observes which API servers an endpoint leads to. A server is recognized by the certificate that it presents.
 import { isDnsName } from "../../../core/checks/nodes/api-endpoints.ts";
 import type { NodeName } from "../../../core/model/address.ts";
-import type {
-  ApiBackend,
-  ApiEndpoint,
-  EndpointProblem,
-  Expectation,
+import {
+  type ApiBackend,
+  type ApiEndpoint,
+  type EndpointProblem,
+  type Expectation,
+  isVirtualIp,
 } from "../../../core/model/cluster/api-endpoint.ts";
 import { type Endpoint, hostPort, type ServedFacts } from "../../../core/model/cluster/live.ts";
 import { distinct } from "../../../core/model/distinct.ts";
@@ -61,7 +62,7 @@ export async function readExpectation(
       warnAbout(context, { ...problem, problem: "unreachable", reason: found.failure });
       return "nothing";
     }
-    if ("agents" in endpoint) return "any";
+    if (isVirtualIp(endpoint)) return "any";
     reachesNode ||= found.reachesNode;
     reachesOther ||= found.reachesOther;
     if (reachesNode && reachesOther) return "node";
@@ -79,7 +80,7 @@ export async function awaitEndpoint(
 ): Promise<void> {
   if (expected === "nothing") return;
   const subject = hostPort(endpoint.endpoint);
-  const needsNode = expected !== "any" && !("agents" in endpoint);
+  const needsNode = expected !== "any" && !isVirtualIp(endpoint);
   const { last, isTimedOut } = await poll(await createSampler(context, endpoint, node), {
     waitingFor: { kind: "api-endpoint", subject },
     timer: livePortsForNode(context, node).timer,

@@ -1,6 +1,7 @@
 // Takes a node out of the API's endpoints before its API server stops, and puts it back afterwards (ADR 0044).
 import type { NodeName } from "../../../core/model/address.ts";
 import type { ApiEndpoint, Expectation } from "../../../core/model/cluster/api-endpoint.ts";
+import { distinct } from "../../../core/model/distinct.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { isAppError, orError } from "../../../core/model/errors.ts";
 import { noReason } from "../../../core/model/reason.ts";
@@ -109,7 +110,7 @@ function listAbsentNodes({ journal }: RunContext): ReadonlyMap<NodeName, readonl
   for (const { body } of journal.entries()) {
     if (body.type === "endpoint-joined") absent.delete(body.node);
     if (body.type === "endpoint-left")
-      absent.set(body.node, [...new Set([...(absent.get(body.node) ?? []), ...body.units])]);
+      absent.set(body.node, distinct([...(absent.get(body.node) ?? []), ...body.units]));
   }
   return absent;
 }
