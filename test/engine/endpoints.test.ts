@@ -135,6 +135,19 @@ describe("keepalived", () => {
     expect([...scene.endpoint.out]).toEqual([]);
   });
 
+  it("is started again on a node that received the address while it was leaving", async () => {
+    const { run, endpoint, settings } = behind("keepalived");
+    settings.loadBalancer = {
+      pauseSeconds: 0,
+      async changeBackend(action, node) {
+        if (node === "m2") endpoint.deaf[action === "remove" ? "add" : "delete"]("m1");
+        return null;
+      },
+    };
+    expect((await run()).outcome).toBe("succeeded");
+    expect([...endpoint.interruptions, ...endpoint.out]).toEqual([]);
+  });
+
   it("stays stopped, with a warning, on a node whose API server does not return", async () => {
     const { run, endpoint, many, warnings } = behind("keepalived");
     many.onAdvance = () => {
@@ -169,6 +182,13 @@ describe("a load balancer", () => {
       error: { params: { problem: "backend-unused", node: "m2" } },
     });
     expect(many.trees()["m3"]).toEqual(before["m3"]);
+  });
+
+  it("with slow checks is awaited by a resumed run too", async () => {
+    const scene = behind("load-balancer");
+    await scene.stopAt("well");
+    expect([(await scene.resume()).outcome, scene.warnings()]).toEqual(["succeeded", []]);
+    expect(scene.endpoint.listTargets()).toContain("m1");
   });
 
   it("that cannot be checked is protected by the pause", async () => {

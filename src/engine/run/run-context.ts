@@ -1,7 +1,6 @@
 // The context that every step handler receives: ports, plan, open journal and in-memory state.
 import type { IssuedMaterial } from "../../core/codec/codec.ts";
 import type { NodeName } from "../../core/model/address.ts";
-import type { ApiEndpoint, Expectation } from "../../core/model/cluster/api-endpoint.ts";
 import type { MinReady } from "../../core/model/cluster/readiness.ts";
 import { AppError, type ErrorParams } from "../../core/model/errors.ts";
 import type { SlotId } from "../../core/model/pki/inventory.ts";
@@ -130,10 +129,7 @@ export interface RunMemory {
   /** The heartbeat of each node when this process first saw it after the API servers were back. */
   readonly firstHeartbeats: Map<string, string>;
   /** The nodes that this process has taken out of the API's endpoints, until it has verified their return. */
-  readonly leftEndpoints: Map<
-    NodeName,
-    { readonly expectations: ReadonlyMap<ApiEndpoint, Expectation>; readonly isRestored: boolean }
-  >;
+  readonly leftEndpoints: Map<NodeName, { readonly isRestored: boolean }>;
   /** True while a rollback restores expired etcd certificates. No quorum check could pass then, so they are skipped. */
   revivesExpired: boolean;
   /** True if the plan has the outage order, but this process has found no evidence of an outage. Nodes then take turns. */

@@ -1,5 +1,6 @@
 // Runs: the journal's entries, and the summaries derived from them.
 import type { NodeName } from "../address.ts";
+import type { Expectation } from "../cluster/api-endpoint.ts";
 import type { MinReady, ReadyCount } from "../cluster/readiness.ts";
 import type { SlotId } from "../pki/inventory.ts";
 import type { StoredRefusal } from "../plan/encode-refusal.ts";
@@ -122,8 +123,14 @@ type EntryBody =
   | { readonly type: "archived"; readonly step: string; readonly archive: Archive }
   /** Records the instances of a process before it is stopped. */
   | { readonly type: "bounce-begun"; readonly step: string; readonly instances: readonly string[] }
-  /** The node is about to leave the API's endpoints. `units` are stopped to move a virtual IP. */
-  | { readonly type: "endpoint-left"; readonly node: NodeName; readonly units: readonly string[] }
+  /** The node is about to leave the API's endpoints. A further entry names the `units` that are stopped to move a virtual IP. */
+  | {
+      readonly type: "endpoint-left";
+      readonly node: NodeName;
+      readonly units: readonly string[];
+      /** What each endpoint did before, by host and port. */
+      readonly expected?: Readonly<Record<string, Expectation>>;
+    }
   | { readonly type: "endpoint-joined"; readonly node: NodeName }
   | { readonly type: "effect"; readonly step: string; readonly sha256: string }
   | { readonly type: "proof"; readonly step: string; readonly sha256: string }

@@ -20,8 +20,6 @@ import { stopUnlessAccepted, warnAbout } from "./problems.ts";
 
 /** A Network Load Balancer on AWS needs five successful checks, 30 s apart, by default. */
 const returnMs = 180_000;
-/** The wait in a resumed run, which has no expectation. */
-const resumedMs = 15_000;
 const pollMs = 500;
 /** With three connections per round, a random choice among three servers misses one in less than 1% of the samples. */
 const sampleRounds = 4;
@@ -76,25 +74,24 @@ export async function readExpectation(
 export async function awaitEndpoint(
   context: RunContext,
   endpoint: ApiEndpoint,
-  { node, expected }: { readonly node: NodeName; readonly expected: Expectation | undefined },
+  { node, expected }: { readonly node: NodeName; readonly expected: Expectation },
 ): Promise<void> {
   if (expected === "nothing") return;
   const subject = hostPort(endpoint.endpoint);
-  const needsNode = expected !== "any" && !isVirtualIp(endpoint);
   const { last, isTimedOut } = await poll(await createSampler(context, endpoint, node), {
     waitingFor: { kind: "api-endpoint", subject },
     timer: livePortsForNode(context, node).timer,
     signal: context.signal,
-    timeoutMs: expected === undefined ? resumedMs : returnMs,
+    timeoutMs: returnMs,
     intervalMs: pollMs,
-    until: ({ reachesNode, failure }) => (needsNode ? reachesNode : failure === null),
+    until: ({ reachesNode, failure }) => (expected === "node" ? reachesNode : failure === null),
   });
   if (!isTimedOut) return context.emit({ type: "endpoint", state: "verified", node, endpoint: subject });
   const problem: EndpointProblem =
     last.failure === null
       ? { problem: "backend-unused", node, subject, reason: noReason }
       : { problem: "unreachable", node, subject, reason: last.failure };
-  (expected === undefined ? warnAbout : stopUnlessAccepted)(context, problem);
+  stopUnlessAccepted(context, problem);
 }
 
 interface Sample {

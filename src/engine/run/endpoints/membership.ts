@@ -1,6 +1,7 @@
 // Takes a node out of the API's endpoints before its API server stops, and puts it back afterwards (ADR 0044).
 import type { NodeName } from "../../../core/model/address.ts";
 import type { ApiEndpoint, Expectation } from "../../../core/model/cluster/api-endpoint.ts";
+import { hostPort } from "../../../core/model/cluster/live.ts";
 import { distinct } from "../../../core/model/distinct.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { isAppError, orError } from "../../../core/model/errors.ts";
@@ -11,7 +12,7 @@ import { poll, sleepFor } from "../../ports/poll.ts";
 import { checkSignal, livePortsForNode, type RunContext } from "../run-context.ts";
 import { awaitEndpoint, listBackends, readApiHealth, readExpectation } from "./backends.ts";
 import { stopUnlessAccepted, warnAbout } from "./problems.ts";
-import { isHeld, listVirtualIps, moveAway, restartKeepalived } from "./virtual-ip.ts";
+import { listVirtualIps, moveAway, restartKeepalived } from "./virtual-ip.ts";
 
 /** nginx skips a failed server for this long by default (`fail_timeout`). Each node's proxy counts for itself. */
 const localProxySeconds = 10;
@@ -33,22 +34,19 @@ export async function leaveEndpoints(context: RunContext, node: NodeName): Promi
   if (await isOutOfService(context, node)) return;
   await rejoinOthers(context, node);
   const absent = listAbsentNodes(context);
-  const expectations = new Map<ApiEndpoint, Expectation>();
-  memory.leftEndpoints.set(node, { expectations, isRestored: false });
-  if (!absent.has(node))
-    for (const endpoint of listCheckedEndpoints(context))
-      expectations.set(endpoint, await readExpectation(context, endpoint, node));
-  const vips = listVirtualIps(context, node);
-  const units: string[] = [];
-  for (const own of vips)
-    if (own.agent.runBy.unit !== undefined && (await isHeld(context, own))) units.push(own.agent.runBy.unit);
-  checkSignal(context);
-  await journal.append({ type: "endpoint-left", node, units });
+  memory.leftEndpoints.set(node, { isRestored: false });
+  if (!absent.has(node)) {
+    const expected: Record<string, Expectation> = {};
+    for (const one of listCheckedEndpoints(context))
+      expected[hostPort(one.endpoint)] = await readExpectation(context, one, node);
+    checkSignal(context);
+    await journal.append({ type: "endpoint-left", node, units: [], expected });
+  }
   // Another machine that takes the run over must know what to restore.
-  if (units.length > 0 || ports.loadBalancer?.changeBackend) await updateCopies(context);
+  if (ports.loadBalancer?.changeBackend) await updateCopies(context);
   // With another node still out, the load balancer could be left without a backend.
   if ([...absent.keys()].every((one) => one === node)) await changeBackend(context, "remove", node);
-  for (const own of vips) await moveAway(context, own);
+  for (const own of listVirtualIps(context, node)) await moveAway(context, own);
 }
 
 /**
@@ -56,8 +54,8 @@ export async function leaveEndpoints(context: RunContext, node: NodeName): Promi
  * @throws AppError `endpoint-not-ready`
  */
 export async function rejoinEndpoints(context: RunContext, node: NodeName): Promise<void> {
-  const units = listAbsentNodes(context).get(node);
-  if (units === undefined || context.ports.live === undefined) return;
+  const absence = listAbsentNodes(context).get(node);
+  if (absence === undefined || context.ports.live === undefined) return;
   if (!(await awaitHealthy(context, node)))
     return stopUnlessAccepted(context, {
       problem: "not-healthy",
@@ -65,10 +63,9 @@ export async function rejoinEndpoints(context: RunContext, node: NodeName): Prom
       subject: "kube-apiserver",
       reason: noReason,
     });
-  if (!(await restore(context, node, units))) return;
-  const { expectations } = context.memory.leftEndpoints.get(node) ?? {};
-  for (const endpoint of listCheckedEndpoints(context))
-    await awaitEndpoint(context, endpoint, { node, expected: expectations?.get(endpoint) });
+  if (!(await restore(context, node, absence.units))) return;
+  for (const one of listCheckedEndpoints(context))
+    await awaitEndpoint(context, one, { node, expected: absence.expected[hostPort(one.endpoint)] ?? "any" });
   await pause(context, node);
   await context.journal.append({ type: "endpoint-joined", node });
   context.memory.leftEndpoints.delete(node);
@@ -91,7 +88,7 @@ async function rejoinOthers(context: RunContext, next: NodeName): Promise<void> 
 /** Restores what it can when a run stops, and tells the operator what is left. A resumed run still verifies the endpoints. */
 export async function cleanUpEndpoints(stopped: RunContext): Promise<void> {
   const context = { ...stopped, signal: undefined };
-  for (const [node, units] of listAbsentNodes(context)) {
+  for (const [node, { units }] of listAbsentNodes(context)) {
     const hasCommands = context.ports.loadBalancer?.changeBackend !== undefined;
     if (context.memory.leftEndpoints.get(node)?.isRestored || (units.length === 0 && !hasCommands)) continue;
     const result = (await awaitHealthy(context, node)) && (await orError(restore(context, node, units)));
@@ -104,13 +101,23 @@ export async function cleanUpEndpoints(stopped: RunContext): Promise<void> {
   }
 }
 
-/** Returns the nodes that have left and not rejoined, each with the units that were stopped. */
-function listAbsentNodes({ journal }: RunContext): ReadonlyMap<NodeName, readonly string[]> {
-  const absent = new Map<NodeName, readonly string[]>();
+interface Absence {
+  /** The units that were stopped. */
+  readonly units: readonly string[];
+  readonly expected: Readonly<Record<string, Expectation>>;
+}
+
+/** Returns the nodes that have left and not rejoined. */
+function listAbsentNodes({ journal }: RunContext): ReadonlyMap<NodeName, Absence> {
+  const absent = new Map<NodeName, Absence>();
   for (const { body } of journal.entries()) {
     if (body.type === "endpoint-joined") absent.delete(body.node);
-    if (body.type === "endpoint-left")
-      absent.set(body.node, distinct([...(absent.get(body.node) ?? []), ...body.units]));
+    if (body.type !== "endpoint-left") continue;
+    const earlier = absent.get(body.node);
+    absent.set(body.node, {
+      units: distinct([...(earlier?.units ?? []), ...body.units]),
+      expected: { ...earlier?.expected, ...body.expected },
+    });
   }
   return absent;
 }
@@ -143,8 +150,7 @@ async function restore(context: RunContext, node: NodeName, units: readonly stri
     await restartKeepalived(context, own);
   }
   if (!(await changeBackend(context, "add", node))) return false;
-  const { leftEndpoints } = context.memory;
-  leftEndpoints.set(node, { expectations: new Map(), ...leftEndpoints.get(node), isRestored: true });
+  context.memory.leftEndpoints.set(node, { isRestored: true });
   return true;
 }
 

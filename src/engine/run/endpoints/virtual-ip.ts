@@ -4,6 +4,7 @@ import { isVirtualIp, type VipAgent, type VirtualIp } from "../../../core/model/
 import { orError } from "../../../core/model/errors.ts";
 import { noReason } from "../../../core/model/reason.ts";
 import { isTouched } from "../../journal/node-progress.ts";
+import { updateCopies } from "../../journal/update-copies.ts";
 import { poll } from "../../ports/poll.ts";
 import { queryAsAdmin } from "../../steps/processes/admin-api.ts";
 import { isStopped } from "../../steps/processes/outage.ts";
@@ -36,7 +37,7 @@ export function listVirtualIps({ plan }: RunContext, node: NodeName): readonly V
 }
 
 /** @throws the node's errors */
-export async function isHeld(context: RunContext, { vip, agent }: VipOnNode): Promise<boolean> {
+async function isHeld(context: RunContext, { vip, agent }: VipOnNode): Promise<boolean> {
   return (await livePortsForNode(context, agent.node).addresses?.holds(vip.address)) === true;
 }
 
@@ -93,8 +94,13 @@ export async function restartKeepalived(context: RunContext, { vip, agent }: Vip
   });
 }
 
-function stopAgent(context: RunContext, { node, runBy }: VipAgent): Promise<void> {
-  return stopIfThere(livePortsForNode(context, node), runBy.consumer, processSeconds);
+async function stopAgent(context: RunContext, { node, runBy }: VipAgent): Promise<void> {
+  if (runBy.unit !== undefined) {
+    await context.journal.append({ type: "endpoint-left", node, units: [runBy.unit] });
+    // Another machine that takes the run over must start the unit again.
+    await updateCopies(context);
+  }
+  await stopIfThere(livePortsForNode(context, node), runBy.consumer, processSeconds);
 }
 
 async function startAgent(context: RunContext, { node, runBy: { consumer, unit } }: VipAgent): Promise<void> {
