@@ -199,10 +199,8 @@ link_file() {
   aim "$path" all
   [ "$state" = found ] || answer failed open-directory 'No such file or directory'
   if [ "$undone" = 1 ]; then
-    [ "$name" = "$file" ] || answer linked
-    move "./$file" "./$own" || answer failed rename "$err"
-  else
-    [ "$name" != "$file" ] || answer linked
+    [ "$name" != "$file" ] || move "./$file" "./$own" || answer failed rename "$err"
+  elif [ "$name" != "$file" ]; then
     [ "$name" = "$own" ] || answer conflict "$name"
     [ "./$file" -ef "./$own" ] || link_new "./$own" "./$file" || answer failed link "$err"
     rm -f "./.$own.link"
@@ -216,10 +214,12 @@ link_file() {
 remove() {
   aim "$path"
   look
-  [ "$found" != absent ] || answer removed
-  [ "$found" = "$expect" ] || answer conflict "$found"
-  err=$(rm -f "./$name" 2>&1) || answer failed unlink "$err"
-  sync_folder .
+  if [ "$found" != absent ]; then
+    [ "$found" = "$expect" ] || answer conflict "$found"
+    err=$(rm -f "./$name" 2>&1) || answer failed unlink "$err"
+  fi
+  # An interrupted attempt may have removed the file without a sync.
+  [ "$state" = nowhere ] || sync_folder .
   answer removed
 }
 

@@ -104,7 +104,7 @@ async function commit(
     recheckTarget(store.files, target);
     makeLive(target, staged);
     await hit(store.failpoints, "file.after-rename");
-    withWriteErrors(object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));
+    syncParent(store, target);
     await hit(store.failpoints, "file.after-directory-sync");
     return "written";
   });
@@ -123,7 +123,11 @@ function isAlreadyLive(target: Target, staged: StagedFile): boolean {
 /** Completes an interrupted commit, which may have left the temporary name behind or not synced the directory. */
 function finishEarlier(store: FileStoreContext, target: Target, staged: StagedFile): void {
   unlinkIfThere(target.place, nameOfTemporary(staged), target.object);
-  withWriteErrors(target.object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));
+  syncParent(store, target);
+}
+
+function syncParent(store: FileStoreContext, { object, place }: Target): void {
+  withWriteErrors(object, "sync-directory", () => syncDirectory(place.directory, store.sync));
 }
 
 async function remove(
@@ -133,13 +137,15 @@ async function remove(
 ): Promise<void> {
   options.signal?.throwIfAborted();
   return withTarget(store.files, address, async (target, object) => {
-    if (!target?.content) return;
+    if (!target) return;
+    // An interrupted attempt may not have synced the removal.
+    if (!target.content) return syncParent(store, target);
     expectLive(target, object, options.expect);
     await options.fence();
     options.signal?.throwIfAborted();
     recheckTarget(store.files, target);
     withWriteErrors(object, "unlink", () => unlinkSync(childPath(target.place.directory, target.place.name)));
-    withWriteErrors(object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));
+    syncParent(store, target);
   });
 }
 
@@ -177,13 +183,13 @@ async function linkFile(
   await withTarget(store.files, address, async (target, object) => {
     if (!target?.content) return failForMissingDirectory(object);
     const isLinked = target.place.name === file;
-    if (isLinked !== isUndone) return;
+    if (isLinked !== isUndone) return syncParent(store, target);
     if (!isLinked && target.place.name !== own)
       throw new AppError("store-conflict", { address: object, expected: file, found: target.place.name });
     await fence();
     if (isUndone) putBack(target, { own, file });
     else putLink(target, file);
-    withWriteErrors(object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));
+    syncParent(store, target);
   });
 }
 

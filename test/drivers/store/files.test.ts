@@ -512,6 +512,15 @@ describe("the file store", () => {
       expect(readFileSync(live(), "utf8")).toBe("new\n");
     });
 
+    it("syncs a removal and a link that an interrupted attempt has already made", async () => {
+      let syncs = 0;
+      const counting = open({ sync: () => void (syncs += 1) });
+      await counting.link!(address, { file: "dated.key", isUndone: true, fence });
+      rmSync(live());
+      await counting.remove(address, { expect: sha256("old\n"), fence });
+      expect(syncs).toBe(2);
+    });
+
     it("removes the temporary file and rethrows on an error at any point of staging", async () => {
       const points = failpoints.filter((point) =>
         /^file\.after-(open|first|write|attr|sync|read)/.test(point),

@@ -546,6 +546,16 @@ describeShells(shells, "the remote file store, %s", (shell) => {
         expect(readFileSync(live(), "utf8")).toBe("new\n");
       });
 
+      it("syncs a removal and a link that an interrupted attempt has already made", async () => {
+        output.push("sync() { echo 'x: Input/output error' >&2; return 1; }");
+        const [failing, unsynced] = [open({ host: strange }), writeFailure("sync-directory", "EIO")];
+        expect(await failure(failing.link!(address, { file: "dated.key", isUndone: true, fence }))).toEqual(
+          unsynced,
+        );
+        rmSync(live());
+        expect(await failure(failing.remove(address, { expect: sha256("old\n"), fence }))).toEqual(unsynced);
+      });
+
       it("detects content that reads back differently before renaming", async () => {
         const expected = sha256("new\n");
         output.push("cat() { command cat >/dev/null; echo bad; }");
