@@ -5,7 +5,7 @@ import { readAhead } from "../../../drivers/kubernetes/read-ahead.ts";
 import { openThroughNode } from "../../target/cluster-apis.ts";
 import { placeOfNode } from "../../target/target.ts";
 import type { EarlyApi, LiveNeeds, SnapshotWithFacts } from "../snapshot.ts";
-import { openAdminAccess } from "./admin-access.ts";
+import { readPodGroups } from "./kubelet-risks.ts";
 
 /** Connects to the server that a preview would try first, unless it is on this machine. `signal` closes the connections. */
 export function connectEarly(
@@ -21,22 +21,10 @@ export function connectEarly(
     return undefined;
   const client = openThroughNode(target, store, server).then((opened) => readAhead(opened, signal));
   const availability = expectsKubeletRestarts
-    ? readAvailability(snapshot, server.node, signal)
+    ? readPodGroups(snapshot, { through: server.node, of: nodes.map(({ name }) => name) }, signal).then(
+        (found) => (found && "failure" in found ? null : found),
+      )
     : Promise.resolve(null);
   // After a failure, each reader connects separately and reports its own error.
   return { server, client: client.catch(() => null), availability: availability.catch(() => null) };
-}
-
-async function readAvailability(
-  { facts, nodes, store }: SnapshotWithFacts,
-  through: string,
-  signal: AbortSignal,
-): EarlyApi["availability"] {
-  const live = nodes.find(({ name }) => name === through)?.live;
-  const access = live && (await openAdminAccess({ facts, live: live.facts }, { store }));
-  if (!live || !access) return null;
-  const found = await live.port.api
-    .availability({ ...access.proof, nodes: nodes.map(({ name }) => name), scope: "groups" }, signal)
-    .finally(() => access.forget());
-  return "failure" in found ? null : found;
 }
