@@ -10,6 +10,7 @@ import { foreignText } from "../../src/core/model/reason.ts";
 import type { ApiServer } from "../../src/engine/ports/live.ts";
 import { previewLines } from "../../src/report/text/plans/rotation-text.ts";
 import { renderShortPlan } from "../../src/report/text/plans/short-plan.ts";
+import { renderApiInterruptions } from "../../src/report/text/runs/rollback-preview-text.ts";
 import { ask, openNodes } from "../observations/operations.ts";
 import { closeServers } from "../support/tls-server.ts";
 
@@ -81,6 +82,8 @@ it("announces the interruption of an endpoint that is a node's address", async (
   expect(plan).toContain(note);
   expect(plan).toMatch(/^API: .* on m2;/m);
   expect(await showRotation(target)).toContain(note);
+  const applied = await planRenewal(target, ask({ authorities: ["etcd-ca"] }));
+  expect(renderApiInterruptions(applied.plan, "en")).toContain(note);
 });
 
 it("announces no interruption if the API servers keep running", async () => {

@@ -30,6 +30,7 @@ import { renderJson, renderYaml } from "../../../report/json/data-text.ts";
 import { messagesFor } from "../../../report/messages.ts";
 import { renderFinding } from "../../../report/text/checks/finding-text.ts";
 import { operationText } from "../../../report/text/plans/operation-text.ts";
+import { renderApiInterruptions } from "../../../report/text/runs/rollback-preview-text.ts";
 import { renderRunReport } from "../../../report/text/runs/run-report.ts";
 import { renderPrunable, renderRun, renderRuns } from "../../../report/text/runs/runs-text.ts";
 import { toolCommand } from "../../../report/tool-command.ts";
@@ -96,6 +97,9 @@ export function runRollback(run: string, options: StoredRunOptions, io: Io): Pro
   return withJsonErrors({ options, io }, () =>
     withRunTarget(options, io, async (target) => {
       const stored = await findRunToUndo(target, run);
+      const warnings =
+        stored.view.state === "rolled-back" ? "" : renderApiInterruptions(stored.plan, io.lang);
+      if (warnings !== "" && options.output !== "json") io.out(warnings);
       return (await loadCommands(stored)).rollBack(stored, { options, io, target });
     }),
   );

@@ -1,11 +1,14 @@
 // Renders the expired certificates that a rollback would restore, and the processes that are down after it.
 import { dayMs } from "../../../core/model/duration.ts";
+import type { Plan } from "../../../core/model/plan/plan.ts";
 import { foreignText, isEmptyReason, makeReason } from "../../../core/model/reason.ts";
 import type { DownProcess, NodeProcess, RollbackImpact } from "../../../core/model/run/rollback-impact.ts";
 import { wordForExpired } from "../../catalog/message-parts.ts";
 import type { OutlookMessages } from "../../catalog/rollback/en.ts";
+import { prepareForDisplay } from "../../display-data.ts";
 import { safeData, safeText } from "../../escape.ts";
 import type { Language } from "../../language.ts";
+import { messageForCode } from "../../message-for-code.ts";
 import { messagesFor } from "../../messages.ts";
 import { reasonText } from "../../reason-text.ts";
 
@@ -40,6 +43,18 @@ export function renderRollbackPreview(
     ...(workloads === undefined ? [] : [words.notRestarted, ...workloads.map((one) => `  ${safeText(one)}`)]),
   ];
   return { text: ended.length === 0 ? "" : `${lines.join("\n")}\n`, question: words.ask };
+}
+
+/** Repeats a plan's warnings about the API, because its rollback restarts the same API servers. */
+export function renderApiInterruptions({ notices }: Plan, lang: Language): string {
+  const { plan: text } = messagesFor(lang);
+  return notices
+    .filter(({ code }) => code === "api-interrupted")
+    .map(
+      (notice) =>
+        `${text.endpoints.warning(messageForCode(prepareForDisplay(notice, lang), text.notices))}\n`,
+    )
+    .join("");
 }
 
 function byNode(all: readonly NodeProcess[], messages: OutlookMessages): readonly string[] {
