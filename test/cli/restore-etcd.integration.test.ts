@@ -1,8 +1,9 @@
 // Runs the data steps of the guide to restoring etcd on three plain etcd processes. test/e2e/restore-etcd.test.ts runs all steps.
 import { execFileSync } from "node:child_process";
-import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
+import { localColdCopy } from "../../src/drivers/etcd/local-cold-copy.ts";
 import { etcdctl, startEtcd } from "../support/etcd-server.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { freePorts } from "../support/free-ports.ts";
@@ -47,14 +48,15 @@ it(
       );
     const request = (port: number, ...args: string[]) =>
       etcdctl(`--endpoints=127.0.0.1:${port}`, "--command-timeout=60s", ...args);
-    const [first, backup] = [members[0]!.directory, freshFolder()];
+    const [first, source] = [members[0]!.directory, members[1]!.directory];
+    const backup = join(freshFolder(), "etcd-data");
 
     const servers = await startAll();
-    const staleDatabase = readFileSync(join(first, "data/member/snap/db"));
-    request(ports[0]!, "put", "key", "only-in-the-wal");
+    const staleDatabase = readFileSync(join(source, "data/member/snap/db"));
+    request(ports[1]!, "put", "key", "only-in-the-wal");
     // etcd writes the commit index to the WAL together with the next entry.
-    for (const value of ["1", "2"]) request(ports[0]!, "put", "next", value);
-    cpSync(join(first, "data"), backup, { recursive: true, filter: (path) => !path.endsWith(".tmp") });
+    for (const value of ["1", "2"]) request(ports[1]!, "put", "next", value);
+    await localColdCopy({ dataDirectory: join(source, "data"), walDirectory: join(source, "wal") }, backup);
     writeFileSync(join(backup, "member/snap/db"), staleDatabase);
     request(ports[0]!, "put", "key", "after-the-backup");
     await Promise.all(servers.map((server) => server.stop()));
@@ -73,7 +75,7 @@ it(
       expect(request(port, "get", "key")).toBe("key\nonly-in-the-wal\n");
       expect(request(port, "member", "list").trim().split("\n")).toHaveLength(3);
     }
-    for (const old of [`${first}/data/old-1/member/wal`, `${members[1]!.directory}/wal/old-1`])
+    for (const old of [`${first}/data/old-1/member/wal`, `${source}/wal/old-1`])
       expect(readdirSync(old).filter((name) => name.endsWith(".wal"))).toHaveLength(1);
   },
 );
