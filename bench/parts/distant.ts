@@ -66,6 +66,8 @@ export function openDistantParts(): DistantParts {
 }
 
 async function prepareCluster(): Promise<Cluster> {
+  // With a large etcd, the API servers need longer to load the certificates that are about to expire.
+  process.env["HA_GRACE"] ??= "110";
   usePackage();
   const cluster = await startCluster();
   await cluster.installCli();

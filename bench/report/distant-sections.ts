@@ -54,15 +54,16 @@ export function distantRecoverySection(result: DistantResult): Section {
 }
 
 function describeCluster({ version, databaseBytes }: DistantResult): string {
-  return `kubeadm ${version}, three control-plane nodes and a worker, all with SSH forwarding. etcd's database has ${Math.round(databaseBytes / 2 ** 20)} MiB.`;
+  return `kubeadm ${version}, three control-plane nodes and a worker, all with SSH forwarding. etcd's database has ${Math.round(databaseBytes / 2 ** 20)} MiB at the end.`;
 }
 
 function ratioTable(baseline: string, { series }: DistantResult, maxRatio: number): readonly string[] {
   return table(
-    ["Latency (ms)", `${baseline} (s)`, "Perennial (s)", "Ratio of the medians", "Target"],
+    ["Latency (ms)", `${baseline} (s)`, "Perennial (s)", "Median ratio", "Target"],
     series.map((one) => {
       const [ownMs, baselineMs] = [listTimes(one, "perennialMs"), listTimes(one, "baselineMs")];
-      const ratio = median(ownMs) / median(baselineMs);
+      // The database can grow between the rounds.
+      const ratio = median(one.rounds.map((round) => round.perennialMs / round.baselineMs));
       const target = `<= ${maxRatio}x: ${verdict(ratio <= maxRatio)}`;
       return [
         one.latencyMs,
