@@ -55,11 +55,19 @@ describe("the guide restores etcd", needs("cluster"), () => {
     const [before, after] = [`before-${attempt}`, `after-${attempt}`];
     const create = (object: string) =>
       cluster.kubectl(["create", "configmap", object, "-o", "jsonpath={.metadata.resourceVersion}"]);
-    await create(before);
     const enter = await initOnM1(cluster);
-    // Without a running member, the renewal copies the files.
-    if (name === "etcd-data")
-      await onMembers(cluster, "systemctl stop kubelet; kill -KILL $(pidof etcd kube-apiserver)");
+    const stop = (host: string) =>
+      cluster.exec(host, "systemctl stop kubelet; kill -KILL $(pidof etcd kube-apiserver)");
+    // Without a running member, the renewal copies the files. Those of m1 lack the last write.
+    if (name === "etcd-data") await stop("m1");
+    await expect
+      .poll(() => cluster.kubectl(["label", "--overwrite", "namespace", "default", `${before}=yes`]), {
+        timeout: 60_000,
+        interval: 1000,
+      })
+      .toContain("labeled");
+    await create(before);
+    if (name === "etcd-data") await Promise.all(["m2", "m3"].map(stop));
     await cluster.exec("m1", `${enter} && perennial renew admin.conf -f cluster.yaml --yes`);
     await expect
       .poll(() => cluster.kubectl(["get", "--raw", "/readyz"]), { timeout: 60_000, interval: 1000 })

@@ -35,6 +35,7 @@ import { collectClockEvidence, toClockSource } from "./clock-evidence.ts";
 import { withClockGaps } from "./clock-gaps.ts";
 import { toObjectFacts, unreadableReason } from "./node-view.ts";
 import { hasEndpointToProtect, readEndpointNode } from "./probes/api-endpoints.ts";
+import { markNewestMembers, readMemberIndex } from "./probes/newest-members.ts";
 import { probeOutsideMembers } from "./probes/outside-members.ts";
 import { skipLostAddresses } from "./probes/skip-lost-addresses.ts";
 import { readSignedCertificates } from "./signed-certificates.ts";
@@ -181,7 +182,7 @@ async function readMembers(
       clearTimeout(waiting);
     }
   });
-  return readings.flat();
+  return markNewestMembers(readings.flat(), (node) => readMemberIndex(nodes, node));
 }
 
 /** Reads the signed certificates on this machine, and the pending keys in the nodes' state directories. */

@@ -32,6 +32,8 @@ export interface MemberStatus {
 export interface MemberReading {
   readonly node: NodeName;
   readonly answer: MemberStatus | { readonly unreachable: Failure };
+  /** Set at planning if no member is healthy, and no other member's database is ahead of this one's. */
+  readonly hasNewestData?: true;
 }
 
 /**

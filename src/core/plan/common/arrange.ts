@@ -229,14 +229,21 @@ function skipped({ unreachable, skipsUnreachable }: ClusterPlanInput): readonly 
 }
 
 /**
- * Chooses the node that takes the etcd snapshot; one member's snapshot covers the cluster. Prefers a running member that can be
- * queried, then any running member, then a stopped one. Returns undefined if no node has a snapshot step.
+ * Chooses the node that takes the etcd snapshot; one member's snapshot covers the cluster. Among the members with the newest
+ * data, prefers a running one that can be queried, then any running one, then a stopped one. Returns undefined if no node has a
+ * snapshot step.
  */
 export function snapshotNode(
   { live, part }: Pick<ArrangeInput, "live" | "part">,
   order: readonly NodeName[],
 ): NodeName | undefined {
-  const candidates = order.filter((node) => (live.get(node)?.snapshot ?? []).length > 0);
+  const all = order.filter((node) => (live.get(node)?.snapshot ?? []).length > 0);
+  const newest = all.filter(
+    (node) =>
+      live.get(node)?.refusals.length === 0 &&
+      part.members.some((one) => one.node === node && one.hasNewestData),
+  );
+  const candidates = newest.length > 0 ? newest : all;
   const running = candidates.filter((node) =>
     part.live.some((each) => each.inventory.node === node && each.processes.get("etcd")?.state === "running"),
   );
