@@ -4,9 +4,12 @@ import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { planRenewal } from "../../src/app/operations/renew/renewal.ts";
 import { previewRotation } from "../../src/app/operations/rotate/rotate.ts";
+import { listRollbackInterruptions } from "../../src/app/operations/run/rollback-interruptions.ts";
 import type { Place } from "../../src/app/target/place.ts";
 import type { Target } from "../../src/app/target/target.ts";
+import type { Plan } from "../../src/core/model/plan/plan.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
+import type { RunView } from "../../src/engine/journal/derive-run.ts";
 import type { ApiServer } from "../../src/engine/ports/live.ts";
 import { previewLines } from "../../src/report/text/plans/rotation-text.ts";
 import { renderShortPlan } from "../../src/report/text/plans/short-plan.ts";
@@ -82,8 +85,23 @@ it("announces the interruption of an endpoint that is a node's address", async (
   expect(plan).toContain(note);
   expect(plan).toMatch(/^API: .* on m2;/m);
   expect(await showRotation(target)).toContain(note);
-  const applied = await planRenewal(target, ask({ authorities: ["etcd-ca"] }));
-  expect(renderApiInterruptions(applied.plan, "en")).toContain(note);
+});
+
+it("announces the interruption of a rollback from the present endpoints, or from the plan of an open run", async () => {
+  const [fixed, virtual] = [await openBehind("192.0.2.12"), await openBehind("192.0.2.10", kubeVip)];
+  const planFor = async (target: Target) =>
+    (await planRenewal(target, ask({ authorities: ["etcd-ca"] }))).plan;
+  const [ofFixed, ofVirtual] = [await planFor(fixed), await planFor(virtual)];
+  const warn = async (target: Target, plan: Plan, state: RunView["state"] = "succeeded") =>
+    renderApiInterruptions(
+      await listRollbackInterruptions(target, { plan, view: { state } as RunView }),
+      "en",
+    );
+
+  expect(await warn(virtual, ofVirtual)).toBe("");
+  expect(await warn(fixed, ofVirtual)).toContain("192.0.2.12:6443 is unavailable");
+  expect(await warn(virtual, ofFixed)).toContain("changed after the run");
+  expect(await warn(virtual, ofFixed, "running-or-crashed")).toContain("192.0.2.12:6443 is unavailable");
 });
 
 it("announces no interruption if the API servers keep running", async () => {
@@ -99,6 +117,30 @@ it("promises to move the address of kube-vip, except in a runbook", async () => 
   expect(plan).toContain("192.0.2.10:6443 is a virtual IP of kube-vip");
   expect(plan).not.toMatch(/^API:/m);
   expect(await showCaRenewal(target, true)).toMatch(/^API: .* on m1, m2, m3;/m);
+});
+
+it("announces the move of the address if only kube-vip restarts", async () => {
+  const withKubeconfig = `${kubeVip}    volumeMounts: [{name: config, mountPath: /etc/kubernetes/admin.conf}]
+  volumes: [{name: config, hostPath: {path: /etc/kubernetes/admin.conf}}]
+`;
+  const { plan } = await planRenewal(
+    await openBehind("192.0.2.10", withKubeconfig),
+    ask({ names: ["admin.conf"] }),
+  );
+  expect(plan.notices).toContainEqual({
+    code: "api-endpoint",
+    endpoint: "192.0.2.10:6443",
+    kind: "kube-vip",
+  });
+});
+
+it("includes the load balancer's pauses in the duration", async () => {
+  const target = await openBehind("192.0.2.10");
+  const readMinutes = async (pauseSeconds: number): Promise<number> => {
+    const paused = { ...target, cluster: { ...target.cluster, loadBalancer: { pauseSeconds } } } as Target;
+    return Number(/allow (\d+) min/.exec(await showCaRenewal(paused))?.[1]);
+  };
+  expect((await readMinutes(300)) - (await readMinutes(0))).toBe(15);
 });
 
 it("names the Services and budgets that a kubelet restart puts at risk, or why they are unknown", async () => {

@@ -157,7 +157,11 @@ describe("runs prune", () => {
     const { root, ids } = await sevenRuns();
     expect(ids).toHaveLength(7);
     at(89);
-    expect(await on(root, "runs", "prune", "--yes")).toMatchObject({ code: 0, out: "0 runs deleted.\n" });
+    expect(await on(root, "runs", "prune", "--yes")).toMatchObject({
+      code: 0,
+      out: "0 runs deleted.\n",
+      err: expect.stringContaining("the newest 5 and those younger than 90d"),
+    });
     at(90.5);
     expect(await on(root, "runs", "prune", "--yes")).toMatchObject({
       code: 0,

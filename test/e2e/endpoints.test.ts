@@ -6,7 +6,7 @@ import { needs } from "../support/prerequisites.ts";
 import { type Cluster, type EndpointKind, startCluster } from "./cluster/cluster.ts";
 import { expectAvailable } from "./cluster/planned-change.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
-import { perennial, startPerennial } from "./cluster/workstation.ts";
+import { perennial, startPerennial, tryPerennial } from "./cluster/workstation.ts";
 import { byDefault } from "./tags.ts";
 
 const limits = { maxGapMs: 3000 };
@@ -84,6 +84,28 @@ describe("the API", needs("cluster", "keepalived", "nginx-stream"), () => {
       await cluster.prove({ rolled: [] });
     });
   }
+
+  it.each(["renew --ca etcd-ca", "rotate front-proxy-ca --finish"])(
+    "is interrupted by %s only with --accept-outage, if no standby takes the virtual IP",
+    async (command) => {
+      const cluster = await behind("keepalived");
+      const signalStandbys = (signal: string): Promise<unknown> =>
+        Promise.all(
+          ["m2", "m3"].map((host) => cluster.exec(host, `systemctl kill --signal ${signal} keepalived`)),
+        );
+      await signalStandbys("STOP");
+
+      const load = await cluster.underLoad(async () => {
+        for (const attempt of [`${command} --yes`, "resume"])
+          expect((await tryPerennial(cluster, attempt)).err).toContain("resume --accept-outage");
+      });
+      const out = await perennial(cluster, "resume --accept-outage");
+
+      await signalStandbys("CONT");
+      expectAvailable(load, limits);
+      expect(out).toContain("restarts on m1 interrupt the API");
+    },
+  );
 
   it("stays available while a run that was killed with keepalived stopped is resumed and rolled back", async () => {
     const cluster = await behind("keepalived");

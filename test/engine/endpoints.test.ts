@@ -28,7 +28,8 @@ function behind(kind: MemoryEndpointKind, options: ManyOptions = {}) {
     plainPlan,
     warnings: () => events.flatMap((event) => ("problem" in event ? `${event.node} ${event.problem}` : [])),
     run: (chosen = plan) => many.once(({ ports }) => runPlan(wrap(ports), chosen, { onEvent })),
-    resume: () => many.once(({ ports }) => resumeRun(wrap(ports), undefined, { onEvent })),
+    resume: (acceptOutage = false) =>
+      many.once(({ ports }) => resumeRun(wrap(ports), undefined, { onEvent, acceptOutage })),
     rollback: () =>
       many.once(({ ports }) => rollbackRun(wrap(ports), runId(), { acceptExpired: false, onEvent })),
     /** Runs until `state` is reported for m1, and then kills or cancels the run. */
@@ -96,16 +97,17 @@ describe.each(["kube-vip", "keepalived"] as const)("the virtual IP of %s", (kind
     expect([(await run()).outcome, endpoint.interruptions]).toEqual(["succeeded", []]);
   });
 
-  it("stays on its unchanged node if no standby reacts, until the operator resumes", async () => {
+  it("stays on its unchanged node if no standby reacts, until the operator accepts the outage", async () => {
     const { run, resume, endpoint, many, before, warnings } = behind(kind);
     endpoint.deaf.add("m2").add("m3");
-    expect(await run()).toMatchObject({
-      outcome: "interrupted",
-      error: { params: { problem: "not-moved", node: "m1" } },
-    });
+    for (const result of [await run(), await resume()])
+      expect(result).toMatchObject({
+        outcome: "interrupted",
+        error: { params: { problem: "not-moved", node: "m1" } },
+      });
     expect([endpoint.listTargets(), endpoint.lease, endpoint.interruptions]).toEqual([["m1"], "m1", []]);
     expect(many.trees()["m1"]).toEqual(before["m1"]);
-    expect([(await resume()).outcome, warnings()]).toEqual(["succeeded", ["m1 not-moved"]]);
+    expect([(await resume(true)).outcome, warnings()]).toEqual(["succeeded", ["m1 not-moved"]]);
   });
 
   it("keeps working in the rollback of a run that could not move it", async () => {
@@ -213,7 +215,7 @@ describe("a load balancer", () => {
   it.each(["remove", "add"])("stops every attempt until its %s command works", async (action) => {
     const failing = new Set([action]);
     const { run, resume, calls, endpoint } = withCommands(failing);
-    for (const result of [await run(), await resume()])
+    for (const result of [await run(), await resume(true)])
       expect(result.error).toMatchObject({
         params: { subject: `loadBalancer.${action}Backend`, reason: "denied" },
       });

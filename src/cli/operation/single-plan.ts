@@ -33,7 +33,11 @@ export const singlePlanCommands: OperationCommands = {
   async resume(stored, call) {
     const { options, io, target } = call;
     const result = await runWithProgress(call, (own) =>
-      resumeSinglePlan(target, stored, { ...own, ...parseMinReadyOption(options) }),
+      resumeSinglePlan(target, stored, {
+        ...own,
+        ...parseMinReadyOption(options),
+        acceptOutage: options.acceptOutage === true,
+      }),
     );
     const { plan } = stored;
     const code = reportResume(result && { plan, result }, options, io);

@@ -44,6 +44,8 @@ export interface RunOptions {
   readonly window?: ChangeWindow;
   /** True if the operator confirmed the clock despite signs of clock skew. */
   readonly acceptClock?: boolean;
+  /** For `resume`: continues although the API's endpoint may be interrupted, even if the plan does not accept that. */
+  readonly acceptOutage?: boolean;
   /** How many nodes must report Ready, overriding the plan; null requires none. */
   readonly minReady?: MinReady | null;
   /** The failed clock checks that the operator overrode. They are recorded in the journal. */
@@ -73,6 +75,8 @@ export interface RunContext {
   readonly window: ChangeWindow | undefined;
   /** Overrides the plan's number of Ready nodes; undefined keeps it. */
   readonly minReady: MinReady | null | undefined;
+  /** True if the operator has accepted that the API's endpoint may be interrupted. */
+  readonly acceptsInterruption: boolean;
   /** The wall clock and the monotonic clock when this context was created, in ms. Used to detect a clock step. */
   readonly begunAt: { readonly wallMs: number; readonly elapsedMs: number };
   readonly emit: (event: RunEvent) => void;
@@ -194,6 +198,7 @@ export function createContext(
     signal,
     window,
     minReady,
+    acceptsInterruption: options.acceptOutage === true || parts.plan.nodes?.acceptOutage === true,
     begunAt,
     emit: tell,
     readKeys: options.readKeys ?? (async () => null),

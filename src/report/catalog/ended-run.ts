@@ -8,6 +8,7 @@ const needOpenRun: ReadonlySet<ActionCode> = new Set<ActionCode>([
   "resume-with-api",
   "resume-with-probe",
   "resume-with-fewer",
+  "resume-accepts-interruption",
   "resume-without-waiting",
   "retry-restarts",
   "roll-back-if-down",

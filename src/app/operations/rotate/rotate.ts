@@ -126,9 +126,10 @@ async function runRotation(target: Target, task: RotationTask): Promise<Rotation
         onEvent({ type: outcome === "succeeded" ? "stage-ended" : "stage-rolled-back", stage, run });
     },
   };
-  const end = await runOperation(target, operation, { ...task, run: { ...task.run, keyGenerator } }).finally(
-    () => keyGenerator.close(),
-  );
+  const end = await runOperation(target, operation, {
+    ...task,
+    run: { ...task.run, keyGenerator, acceptOutage: task.acceptOutage },
+  }).finally(() => keyGenerator.close());
   if (end.outcome === "paused" || end.outcome === "stopped") return end;
   const closed = end.runs.find(({ plan }) => findOwnStage(plan) === "close");
   const record = undoing?.record ?? closed?.plan.rotation?.record;

@@ -15,7 +15,7 @@ export function addRuns(program: Command, { io, messages: words, done }: Command
     .option("--break-lock-of <host:pid>", words.options.breakLockOf)
     .option("--window <start/end>", words.options.window)
     .option("--accept-clock", words.options.acceptClock)
-    .option("--accept-outage", words.options.acceptOutageOfRotation)
+    .option("--accept-outage", words.options.acceptOutageOfResume)
     .option("--no-snapshot", words.options.noSnapshotOfRotation)
     .option("--min-ready <count|percent%>", words.options.minReady)
     .option("--verbose", words.options.verbose)

@@ -1,4 +1,5 @@
 // `perennial resume`, `rollback`, `runs list|show|report|close|prune`.
+import { listRollbackInterruptions } from "../../../app/operations/run/rollback-interruptions.ts";
 import {
   closeOpenRun,
   prunableRuns,
@@ -97,9 +98,8 @@ export function runRollback(run: string, options: StoredRunOptions, io: Io): Pro
   return withJsonErrors({ options, io }, () =>
     withRunTarget(options, io, async (target) => {
       const stored = await findRunToUndo(target, run);
-      const warnings =
-        stored.view.state === "rolled-back" ? "" : renderApiInterruptions(stored.plan, io.lang);
-      if (warnings !== "" && options.output !== "json") io.out(warnings);
+      const interruptions = options.output === "json" ? [] : await listRollbackInterruptions(target, stored);
+      if (interruptions.length > 0) io.out(renderApiInterruptions(interruptions, io.lang));
       return (await loadCommands(stored)).rollBack(stored, { options, io, target });
     }),
   );
@@ -246,5 +246,6 @@ export async function runRunsPrune(options: PruneOptions, io: Io): Promise<numbe
     return prune(target, { ...choice, only: new Set(old.map(({ run }) => run)) });
   });
   io.out(`${messages.pruned(pruned.length)}\n`);
+  if (pruned.length === 0) io.err(`hint: ${messages.keptRuns(choice.keep, safeText(options.olderThan))}\n`);
   return exitCodes.ok;
 }

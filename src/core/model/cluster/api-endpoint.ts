@@ -52,6 +52,7 @@ export type InterruptionCause =
   | "routed"
   | "used-for-ssh"
   | "keepalived-uncontrolled"
+  | "changed-since-run"
   | "manual-run";
 
 export type ApiEndpoint =

@@ -1,11 +1,11 @@
 // Decides whether a plan needs to know the API's endpoints, and describes what its restarts mean for clients. Pure.
 import { findApiBackend } from "../../checks/nodes/api-endpoints.ts";
 import type { NodeName } from "../../model/address.ts";
-import { type ApiEndpoint, isVirtualIp } from "../../model/cluster/api-endpoint.ts";
+import { type ApiEndpoint, isVirtualIp, type VirtualIp } from "../../model/cluster/api-endpoint.ts";
 import { hasHealthyApiServer, hostPort } from "../../model/cluster/live.ts";
 import type { PlanCluster, RestartStep } from "../../model/plan/live-step.ts";
 import type { EndpointNotice } from "../../model/plan/notice.ts";
-import type { Phase, Step } from "../../model/plan/plan.ts";
+import type { Phase, Plan, Step } from "../../model/plan/plan.ts";
 import type { ClusterPlanInput } from "./arrange.ts";
 import { listNodeSteps } from "./steps.ts";
 
@@ -43,12 +43,59 @@ function listRolledSteps(phases: readonly Phase[]): ReturnType<typeof listNodeSt
 }
 
 /** Lists the nodes whose API server a plan stops. The outage order has its own warning. */
-export function listStoppedServers(
+function listStoppedServers(
   { isSingleNode }: ClusterPlanInput,
   phases: readonly Phase[],
 ): readonly NodeName[] {
   const steps = isSingleNode ? listNodeSteps({ phases }) : listRolledSteps(phases);
   return steps.flatMap(({ node, step }) => (stopsApiServer(step) ? node : []));
+}
+
+/** Describes the endpoints that a plan affects, by stopping API servers or by restarting kube-vip for its kubeconfig. */
+export function describePlannedRouting(
+  input: ClusterPlanInput,
+  phases: readonly Phase[],
+): readonly EndpointNotice[] {
+  const stopped = listStoppedServers(input, phases);
+  if (stopped.length > 0 || input.isByHand) return describeRouting(input, stopped);
+  const restarted = listRolledSteps(phases).flatMap(({ step }) =>
+    step.kind === "bounce" ? step.consumer : [],
+  );
+  return (input.endpoints ?? [])
+    .filter(
+      (one) => one.kind === "kube-vip" && one.agents.some(({ runBy }) => restarted.includes(runBy.consumer)),
+    )
+    .flatMap((one) => describeEndpoint(one, [], false));
+}
+
+/** Describes the present endpoints for the rollback of a plan, which can move only the virtual IPs that the plan knows. */
+export function describeRollbackRouting(
+  { live, endpoints }: RoutingInput,
+  plan: Plan,
+): readonly EndpointNotice[] {
+  const stopped = plan.rotation
+    ? live.map(({ inventory }) => inventory.node)
+    : listNodeSteps(plan).flatMap(({ node, step }) => (stopsApiServer(step) ? node : []));
+  const planned = plan.nodes?.routing?.endpoints.filter(isVirtualIp).map(identify);
+  const movable = endpoints?.map((one): ApiEndpoint => {
+    if (!isVirtualIp(one) || planned === undefined || planned.includes(identify(one))) return one;
+    const { endpoint, clients, agents } = one;
+    return {
+      kind: "fixed",
+      endpoint,
+      clients,
+      nodes: agents.map(({ node }) => node),
+      because: "changed-since-run",
+    };
+  });
+  return describeRouting({ live, endpoints: movable }, stopped);
+}
+
+/** Returns the properties on which the move of a virtual IP depends. */
+function identify(vip: VirtualIp): string {
+  const election = vip.kind === "kube-vip" ? `${vip.lease.namespace}/${vip.lease.name}` : vip.preempts;
+  const agents = vip.agents.map(({ node, runBy }) => `${node}/${runBy.unit ?? runBy.consumer}`);
+  return [vip.address, election, ...agents.toSorted()].join(" ");
 }
 
 /** Describes how each endpoint is kept available, or why it cannot be, while the API servers of `stopped` restart. */

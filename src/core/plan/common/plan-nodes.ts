@@ -14,7 +14,7 @@ import type { Refusal } from "../../model/plan/refusal.ts";
 import type { SignedInstall } from "../external-ca/match-signed-certificates.ts";
 import { buildForgetSteps } from "../external-ca/signed-plan.ts";
 import { refuseDamagedRestarts } from "../renew/damaged-restarts.ts";
-import { describeRouting, listStoppedServers, planRouting } from "./api-routing.ts";
+import { describePlannedRouting, planRouting } from "./api-routing.ts";
 import {
   arrange,
   planWorkerBatches,
@@ -86,7 +86,7 @@ export function planNodePhases(facts: Facts, input: NodesPlanInput): NodesPlan {
     live: { ...joined(live, part), reads: [...joined(live, part).reads, ...readsOf(phases, known)] },
     notices: [
       ...noticesOf(cluster, part, phases),
-      ...describeRouting(part, listStoppedServers(part, phases)),
+      ...describePlannedRouting(part, phases),
       ...readinessNotices(facts, { cluster, part }, phases),
       ...collectFromNodes(part, live, startNotices),
       ...collectFromNodes(part, live, budgetNotices),

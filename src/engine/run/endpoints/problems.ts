@@ -8,15 +8,16 @@ export function warnAbout({ emit }: RunContext, problem: EndpointProblem): void 
 }
 
 /**
- * Stops the run, which stays open. Only warns in a rollback, and if the operator has accepted the interruption, either with
- * `--accept-outage` or by resuming after the same problem. A failed command cannot be accepted, because it can be corrected.
+ * Stops the run, which stays open. Only warns in a rollback and with `--accept-outage`. That flag does not cover a failed command,
+ * which can be corrected.
  * @throws AppError `endpoint-not-ready`
  */
 export function stopUnlessAccepted(context: RunContext, problem: EndpointProblem): void {
-  const step = `${problem.node}/endpoint/${problem.problem}`;
-  const { rollback, steps } = currentRunView(context);
-  const isAccepted = context.plan.nodes?.acceptOutage === true || steps.get(step)?.failed != null;
-  if (rollback === null && (!isAccepted || problem.problem === "command-failed"))
-    throw new AppError("endpoint-not-ready", { step, ...problem });
+  const isAccepted = context.acceptsInterruption && problem.problem !== "command-failed";
+  if (currentRunView(context).rollback === null && !isAccepted)
+    throw new AppError("endpoint-not-ready", {
+      step: `${problem.node}/endpoint/${problem.problem}`,
+      ...problem,
+    });
   warnAbout(context, problem);
 }

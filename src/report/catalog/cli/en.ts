@@ -177,6 +177,8 @@ export const cliEn = {
     `Run ${run} is closed, and its backup is kept. To plan and run the remaining work: ${renew}`,
   closedWithout: (nodes: readonly string[], resume: string) =>
     `Temporary files of the run, including private keys, may remain on ${nodes.join(", ")}. When a node is reachable again, remove them with: ${resume}`,
+  keptRuns: (keep: number, age: string) =>
+    `open runs, the newest ${keep} and those younger than ${age} are kept; to delete more, lower --keep and --older-than`,
   pruned: (count: number) => `${count} ${count === 1 ? "run" : "runs"} deleted.`,
   warning: (text: string) => `warning: ${text}\n`,
   kubeconfigWarnings: {

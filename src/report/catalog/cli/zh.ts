@@ -135,6 +135,8 @@ export const cliZh: typeof cliEn = {
   closed: (run, renew) => `运行 ${run} 已关闭，备份仍保留。剩余的工作请重新生成计划：${renew}`,
   closedWithout: (nodes, resume) =>
     `${nodes.join("、")} 上可能还留有暂存文件（含私钥）。节点恢复连接后，用以下命令清除：${resume}`,
+  keptRuns: (keep, age) =>
+    `未结束的运行、最近 ${keep} 次运行以及 ${age} 以内的运行会被保留；如需删除更多，请调低 --keep 和 --older-than`,
   pruned: (count) => (count === 0 ? "没有可以删除的运行记录。" : `已删除 ${count} 次运行的记录。`),
   warning: (text) => `警告：${text}\n`,
   kubeconfigWarnings: {

@@ -86,7 +86,7 @@ export const commonWords = {
     "check-with-kubeconfig": "to check a cluster's webhooks, APIServices and Secrets with only a kubeconfig",
     "known-names": (p: { readonly known: readonly string[] }) => `valid names: ${p.known.join(", ")}`,
     "skip-snapshot": (p: Texts<"option">) =>
-      `to continue without a snapshot, copy etcd's data directory yourself first, then repeat the command with ${p.option}`,
+      `to continue without a snapshot, copy etcd's data directory and any separate WAL directory yourself first, then repeat the command with ${p.option}`,
     "verify-all": "show the results of all verification checks",
     "free-space": "check the disk usage and free some space",
     "restore-etcd-health": "make the etcd members healthy first",

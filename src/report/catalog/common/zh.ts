@@ -61,7 +61,8 @@ export const commonWords: Translation<typeof englishWords> = {
       "若要操作 kubeconfig 上下文指向的集群，请在该集群的控制平面节点上执行本命令，或用 -f FILE 指定其集群文件",
     "check-with-kubeconfig": "只用 kubeconfig 检查集群中的 Webhook、APIService 和 Secret",
     "known-names": (p) => `有效的名称：${p.known.join("、")}`,
-    "skip-snapshot": (p) => `若要不做快照就继续，请先自行复制 etcd 的数据目录，再加上 ${p.option} 重新执行`,
+    "skip-snapshot": (p) =>
+      `若要不做快照就继续，请先自行复制 etcd 的数据目录和单独的 WAL 目录（如有），再加上 ${p.option} 重新执行`,
     "verify-all": "查看全部验证结果",
     "free-space": "查看磁盘占用并腾出空间",
     "restore-etcd-health": "请先让 etcd 各成员恢复健康",

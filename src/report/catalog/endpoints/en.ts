@@ -13,7 +13,9 @@ const causes: Readonly<Record<InterruptionCause, string>> = {
   "used-for-ssh":
     "the cluster file reaches that node through the virtual IP, so it cannot be moved; use the node's own address there",
   "keepalived-uncontrolled":
-    "only keepalived's own health check can move this virtual IP; Perennial moves it if keepalived is a systemd unit, or a static pod with nopreempt",
+    "only keepalived's own health check can move this virtual IP; Perennial moves it if keepalived is a systemd unit, or a static pod with nopreempt and state BACKUP on every node",
+  "changed-since-run":
+    "this virtual IP was set up or changed after the run, so its rollback may fail to move it",
   "manual-run": "a script or runbook does not move the virtual IP; move it before each restart",
 };
 
@@ -27,7 +29,7 @@ function listSome(names: readonly string[]): string {
 export const endpointNotices: MessagesOf<EndpointNotice> = {
   "api-endpoint": ({ endpoint, kind }) =>
     ({
-      "kube-vip": `the API endpoint ${endpoint} is a virtual IP of kube-vip: it is moved to another node before its API server stops, and clients reconnect`,
+      "kube-vip": `the API endpoint ${endpoint} is a virtual IP of kube-vip: it is moved to another node before its API server or kube-vip stops, and clients reconnect`,
       keepalived: `the API endpoint ${endpoint} is a virtual IP of keepalived: keepalived is stopped on its node before the API server, and started again; all its addresses move, and clients reconnect`,
       "load-balancer": `the API endpoint ${endpoint} is a load balancer: it is checked after each API server restart`,
       "local-proxy": `the API endpoint ${endpoint} is a proxy on each node: one of these is checked after each API server restart; unless they check /readyz, a starting server can briefly deny requests with status 403`,

@@ -10,7 +10,8 @@ const causes: Readonly<Record<InterruptionCause, string>> = {
   routed: "kube-vip 以路由方式通告该地址，Perennial 无法撤回该路由",
   "used-for-ssh": "集群文件通过该虚拟 IP 连接此节点，因此不能迁移它；请改用节点自己的地址",
   "keepalived-uncontrolled":
-    "此虚拟 IP 只能由 keepalived 自身的健康检查触发切换；keepalived 以 systemd 单元运行，或以配置了 nopreempt 的静态 Pod 运行时，Perennial 才能迁移它",
+    "此虚拟 IP 只能由 keepalived 自身的健康检查触发切换；keepalived 以 systemd 单元运行，或以各节点均配置了 nopreempt 和 state BACKUP 的静态 Pod 运行时，Perennial 才能迁移它",
+  "changed-since-run": "此虚拟 IP 是在该次运行之后配置或更改的，回滚时可能无法迁移它",
   "manual-run": "脚本和操作手册不会迁移虚拟 IP；请在每次重启前自行迁移",
 };
 
@@ -23,7 +24,7 @@ function listSome(names: readonly string[]): string {
 export const endpointNotices: typeof englishNotices = {
   "api-endpoint": ({ endpoint, kind }) =>
     ({
-      "kube-vip": `API 端点 ${endpoint} 是 kube-vip 的虚拟 IP：停止 API 服务器前会先将其迁移到其他节点，客户端将重新连接`,
+      "kube-vip": `API 端点 ${endpoint} 是 kube-vip 的虚拟 IP：停止 API 服务器或 kube-vip 前会先将其迁移到其他节点，客户端将重新连接`,
       keepalived: `API 端点 ${endpoint} 是 keepalived 的虚拟 IP：停止 API 服务器前会先停止该节点的 keepalived，之后再启动；它的所有地址都会迁移，客户端将重新连接`,
       "load-balancer": `API 端点 ${endpoint} 是负载均衡器：每次重启 API 服务器后都会检查该端点`,
       "local-proxy": `API 端点 ${endpoint} 是各节点上的本地代理：每次重启 API 服务器后都会检查其中一个；若代理不检查 /readyz，正在启动的服务器可能短暂以状态码 403 拒绝请求`,

@@ -258,7 +258,8 @@ export const cliHelpEn = {
     ignoreDependant:
       "Continue a key rotation despite this dependant or damaged file, such as node/w1 (repeatable)",
     dryRunRotation: "Show the stages, or the status of an open rotation, without changing anything",
-    acceptOutageOfRotation: "Continue a key rotation even if it needs an outage",
+    acceptOutageOfResume:
+      "Continue even if the API's endpoint is interrupted, or a key rotation needs an outage",
     noSnapshotOfRotation: "Skip the etcd snapshots in the remaining stages of a key rotation",
     trustOldKeys:
       "Roll back a key rotation even if revoked keys become trusted again; --yes does not imply this",

@@ -238,7 +238,7 @@ export const cliHelpZh: typeof cliHelpEn = {
     restartOneForRotation: "密钥轮换时重启该工作负载，如 deployment/shop/web（可重复）",
     ignoreDependant: "即使该对象仍依赖旧密钥或该文件已损坏也继续轮换，如 node/w1（可重复）",
     dryRunRotation: "显示各阶段或进行中轮换的状态，不做任何更改",
-    acceptOutageOfRotation: "即使需要中断服务也继续密钥轮换",
+    acceptOutageOfResume: "即使 API 端点会中断，或密钥轮换需要中断服务，也继续执行",
     noSnapshotOfRotation: "在密钥轮换的剩余阶段跳过 etcd 快照",
     trustOldKeys: "即使已吊销的密钥会重新受信任也回滚密钥轮换；--yes 不包含此选项",
     dryRunRefresh: "显示并测试更改，但不写入",

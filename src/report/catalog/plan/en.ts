@@ -213,9 +213,6 @@ const notices: MessagesOf<Notice> = {
       : `${n.path} has expired and is not renewed: it is self-signed; to regenerate it, move it and its key away and restart the kubelet`,
 };
 
-/** The restart rate for time estimates. It is based on measured restarts, with a margin for slow machines. */
-const restartsPerMinute = 3;
-
 const head = {
   dead: ({ count, nodes, names }: ExpiredNames, comma: string) =>
     count === 0
@@ -225,10 +222,10 @@ const head = {
     consumers.length > 0
       ? `Restarts:  ${consumers.join(comma)}`
       : `Restarts:  none${byHand.length === 0 ? "" : `; only files are changed, restart afterwards: ${distinct(byHand).join(comma)}`}`,
-  takes: (restarts: number, isOutage: boolean) =>
-    restarts === 0
+  takes: (minutes: number, isOutage: boolean) =>
+    minutes === 0
       ? "Duration:  a few seconds"
-      : `Duration:  allow ${Math.ceil(restarts / restartsPerMinute)} min${isOutage ? "; etcd and the API are unavailable meanwhile" : ""}`,
+      : `Duration:  allow ${minutes} min${isOutage ? "; etcd and the API are unavailable meanwhile" : ""}`,
   together: (together: Together) => {
     if (typeof together === "object" && "away" in together)
       return `Scope:     all reachable nodes; renew afterwards: ${together.away.join(", ")}`;

@@ -46,10 +46,10 @@ export const plan: typeof english = {
       consumers.length > 0
         ? `将重启：  ${consumers.join(comma)}`
         : `将重启：  无${byHand.length === 0 ? "" : `；只更换文件，之后需重启：${[...new Set(byHand)].join(comma)}`}`,
-    takes: (restarts, isOutage) =>
-      restarts === 0
+    takes: (minutes, isOutage) =>
+      minutes === 0
         ? "耗时：    数秒"
-        : `耗时：    预留 ${Math.ceil(restarts / 3)} 分钟${isOutage ? "，期间 etcd 与 API 不可用" : ""}`,
+        : `耗时：    预留 ${minutes} 分钟${isOutage ? "，期间 etcd 与 API 不可用" : ""}`,
     together: (together) => {
       if (typeof together === "object" && "away" in together)
         return `范围：    所有可连接的节点；之后还要续期：${together.away.join("、")}`;

@@ -84,7 +84,7 @@ export const runFailuresAdvice = {
         ? [note("correct-backend-command")]
         : [
             problem === "not-moved" ? note("check-vip-standbys") : note("check-api-endpoint"),
-            note("resume-accepts-interruption"),
+            run("resume-accepts-interruption", tool(`resume ${flags.acceptOutage}`)),
           ]),
       ...resumeOrRollBack(tool),
     ],

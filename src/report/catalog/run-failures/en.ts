@@ -144,9 +144,8 @@ export const runFailuresWords = {
           "check that kube-vip or keepalived, and the API server, work on the other control-plane nodes",
         "check-api-endpoint": "check the backends of the load balancer, or which node has the virtual IP",
         "correct-backend-command":
-          "correct the command, or remove both commands; a resumed run reads the cluster file again",
-        "resume-accepts-interruption":
-          "a resumed run tries again, and then continues even if that interrupts the API",
+          "correct the command, which runs on this machine in the directory /, or remove both commands; a resumed run reads the cluster file again",
+        "resume-accepts-interruption": "to continue even if that interrupts the API",
       },
     },
     "workers-failed": {

@@ -135,8 +135,9 @@ export const runFailuresWords: Translation<typeof englishWords> = {
       actions: {
         "check-vip-standbys": "检查其他控制平面节点上的 kube-vip 或 keepalived 以及 API 服务器是否正常",
         "check-api-endpoint": "检查负载均衡器的后端，或确认虚拟 IP 位于哪个节点",
-        "correct-backend-command": "修正该命令，或同时删除两条命令；继续任务时会重新读取集群文件",
-        "resume-accepts-interruption": "继续任务时会再试一次，之后即使会中断 API 也将继续执行",
+        "correct-backend-command":
+          "修正该命令（它在本机的 / 目录下执行），或同时删除两条命令；继续运行时会重新读取集群文件",
+        "resume-accepts-interruption": "即使会中断 API 也继续执行",
       },
     },
     "workers-failed": {

@@ -4,6 +4,7 @@ import { isExpired } from "../../../core/model/pki/validity.ts";
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import type { Notice } from "../../../core/model/plan/notice.ts";
 import type { Plan, Step } from "../../../core/model/plan/plan.ts";
+import { stopsApiServer } from "../../../core/plan/common/api-routing.ts";
 import { allSteps, isAuthorityStep, issueSteps } from "../../../core/plan/common/steps.ts";
 import { adviseNotice } from "../../catalog/notices/advice.ts";
 import type { ExpiredNames, Together } from "../../catalog/types.ts";
@@ -47,7 +48,7 @@ export function planSummaryLines(
     ),
     head.restarts(restartedProcessNames(restartSteps, text), restartedByHand(plan), text.comma),
     ...order,
-    head.takes(restartSteps.length, plan.nodes?.order === "outage"),
+    head.takes(estimateMinutes(plan), plan.nodes?.order === "outage"),
     ...(interrupted.size === 0 ? [] : [text.endpoints.summary([...interrupted].join(text.comma))]),
     head.together(coordinationOf(plan)),
     head.undo(toolCommand(targetArgs)("rollback last"), replacesExpired(plan)),
@@ -99,6 +100,17 @@ export function restartedProcessNames(
 /** Checks whether the plan covers one node of a multi-member etcd cluster, whose other members may have expired as well. */
 export function coversOneOfSeveralMembers({ notices }: Plan): boolean {
   return notices.some(({ code }) => code === "members-together");
+}
+
+/** The restart rate for time estimates. It is based on measured restarts, with a margin for slow machines. */
+const restartsPerMinute = 3;
+
+function estimateMinutes(plan: Plan): number {
+  const restarts = filterRestartSteps(allSteps(plan));
+  const { pauseSeconds = 0 } = plan.notices.find((notice) => notice.code === "load-balancer-settings") ?? {};
+  return Math.ceil(
+    restarts.length / restartsPerMinute + (restarts.filter(stopsApiServer).length * pauseSeconds) / 60,
+  );
 }
 
 /** Returns the processes that the operator has to restart, because the plan changes only files. */

@@ -1,6 +1,6 @@
 // Renders the expired certificates that a rollback would restore, and the processes that are down after it.
 import { dayMs } from "../../../core/model/duration.ts";
-import type { Plan } from "../../../core/model/plan/plan.ts";
+import type { Notice } from "../../../core/model/plan/notice.ts";
 import { foreignText, isEmptyReason, makeReason } from "../../../core/model/reason.ts";
 import type { DownProcess, NodeProcess, RollbackImpact } from "../../../core/model/run/rollback-impact.ts";
 import { wordForExpired } from "../../catalog/message-parts.ts";
@@ -45,11 +45,9 @@ export function renderRollbackPreview(
   return { text: ended.length === 0 ? "" : `${lines.join("\n")}\n`, question: words.ask };
 }
 
-/** Repeats a plan's warnings about the API, because its rollback restarts the same API servers. */
-export function renderApiInterruptions({ notices }: Plan, lang: Language): string {
+export function renderApiInterruptions(notices: readonly Notice[], lang: Language): string {
   const { plan: text } = messagesFor(lang);
   return notices
-    .filter(({ code }) => code === "api-interrupted")
     .map(
       (notice) =>
         `${text.endpoints.warning(messageForCode(prepareForDisplay(notice, lang), text.notices))}\n`,
