@@ -58,13 +58,11 @@ export function describePlannedRouting(
 ): readonly EndpointNotice[] {
   const stopped = listStoppedServers(input, phases);
   if (stopped.length > 0 || input.isByHand) return describeRouting(input, stopped);
-  const restarted = listRolledSteps(phases).flatMap(({ step }) =>
-    step.kind === "bounce" ? step.consumer : [],
+  const restarted = new Set(
+    listRolledSteps(phases).flatMap(({ step }) => (step.kind === "bounce" ? step.consumer : [])),
   );
   return (input.endpoints ?? [])
-    .filter(
-      (one) => one.kind === "kube-vip" && one.agents.some(({ runBy }) => restarted.includes(runBy.consumer)),
-    )
+    .filter((one) => one.kind === "kube-vip" && one.agents.some(({ runBy }) => restarted.has(runBy.consumer)))
     .flatMap((one) => describeEndpoint(one, [], false));
 }
 
