@@ -5,6 +5,7 @@ import { needs } from "../support/prerequisites.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
 import { initOnM1 } from "./cluster/planned-change.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
+import { perennial, tryPerennial } from "./cluster/workstation.ts";
 
 const step = (number: string): string => readCommands("restore-etcd.md", `${number}. `);
 
@@ -95,5 +96,34 @@ describe("the guide restores etcd", needs("cluster"), () => {
     expect(Number(await create(after))).toBeGreaterThan(Number(revision));
     await expect(cluster.run(["etcdctl", "get", "health", `--rev=${revision}`])).rejects.toThrow("compacted");
     await cluster.exec("m1", `grep -rq ${after} /var/lib/etcd/old-${attempt}/member`);
+  });
+
+  it("only if needed: a recovery backs up an intact member, and continues once the damaged one is replaced", async () => {
+    const cluster = await getCluster({ leavesChange: true });
+    await cluster.expire("-reboot");
+    await cluster.exec(
+      "m1",
+      "systemctl stop kubelet; kill -KILL $(pidof etcd) || true; truncate -s 1M /var/lib/etcd/member/snap/db",
+    );
+
+    const { out, err } = await tryPerennial(cluster, "renew --yes");
+
+    expect(out).toMatch(/\[snapshot\].* m[23]:/);
+    expect(err).toMatch(/^error: (?=.*etcd).*m1/m);
+    const member = (...words: string[]) => cluster.run(["etcdctl", "member", ...words]);
+    const [, id = "", url = ""] = /^(\w+), started, m1, (\S+),/m.exec(await member("list")) ?? [];
+    await member("remove", id);
+    const [, peers] =
+      /ETCD_INITIAL_CLUSTER="(.+)"/.exec(await member("add", "m1", `--peer-urls=${url}`)) ?? [];
+    await cluster.exec(
+      "m1",
+      `systemctl stop kubelet; rm -r /var/lib/etcd/member
+      sed -i 's|--initial-cluster=.*|--initial-cluster=${peers}\\n    - --initial-cluster-state=existing|' /etc/kubernetes/manifests/etcd.yaml
+      systemctl start kubelet`,
+    );
+    await perennial(cluster, "resume");
+    await cluster.prove({
+      only: "leaf certificate|API server is ready|accept a write|data written|new Deployment",
+    });
   });
 });

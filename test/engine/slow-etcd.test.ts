@@ -38,6 +38,14 @@ describe("etcd with a start timeout of 400 s", () => {
     expect((await run()).error?.code).toBe("gate-refused");
   });
 
+  it("does not wait that long for a member that keeps crashing", async () => {
+    const { many, run } = createScene({ expired: false }, [5, 5, 5]);
+    Object.assign(many.live("m2").behaviour("etcd"), { crashes: 7, backOffMs: 300_000 });
+    const startedMs = many.live("m2").elapsedMs;
+    expect((await run()).error?.code).toBe("node-failed");
+    expect(many.live("m2").elapsedMs - startedMs).toBeLessThan(120_000);
+  });
+
   it("is renewed and rolled back without losing its quorum", async () => {
     const { many, run } = createScene({ expired: false }, [350, 350, 350]);
     expect(await run()).toMatchObject({ outcome: "succeeded" });

@@ -1,6 +1,6 @@
 // Reads buckets of a bbolt file without locking it, so that it works next to a running etcd (etcd-io/bbolt, page.go and
 // bucket.go).
-import { boltHeadBytes, readBoltMeta } from "./bolt-meta.ts";
+import { boltHeadBytes, type BoltMeta, readBoltMeta } from "./bolt-meta.ts";
 
 /** Reads part of a file. The result is shorter at the end of the file, and null if the file is absent or unreadable. */
 export type ReadRange = (offset: number, length: number) => Promise<Uint8Array | null>;
@@ -18,6 +18,8 @@ export interface BoltFile {
    * @throws BoltDamage
    */
   entries(bucket: string): AsyncGenerator<BoltEntry>;
+  /** Checks whether the file ends before its last page. */
+  isTruncated(): Promise<boolean>;
 }
 
 /** Thrown if a bbolt database file is damaged, or if etcd reused a page while the page was being read. */
@@ -81,6 +83,7 @@ export async function openBolt(read: ReadRange): Promise<BoltFile | null> {
   }
 
   return {
+    isTruncated: async () => asBuffer(await read(Number(meta.pages) * pageSizeBytes - 1, 1)).length === 0,
     async *entries(name) {
       const bucket = buckets.get(name);
       if (bucket === undefined) return;
@@ -92,7 +95,7 @@ export async function openBolt(read: ReadRange): Promise<BoltFile | null> {
 }
 
 /** Transactions write the two meta pages in turn; the valid one with the higher transaction id is current. */
-function newestMeta(head: Buffer): { readonly pageSizeBytes: number; readonly rootPage: number } | null {
+function newestMeta(head: Buffer): BoltMeta | null {
   const first = readBoltMeta(head);
   if ("fault" in first || first.isBigEndian) return null;
   const second = readBoltMeta(head.subarray(first.pageSizeBytes));

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "v
 import { parseKubeconfig } from "../../../src/core/formats/kubeconfig.ts";
 import type { ReadRange } from "../../../src/drivers/etcd/bolt-reader.ts";
 import { openEtcdMember } from "../../../src/drivers/etcd/etcd-member.ts";
+import { readStoredIndex } from "../../../src/drivers/etcd/stored-index.ts";
 import { readStoredMembers } from "../../../src/drivers/etcd/stored-members.ts";
 import { readStoredNodes } from "../../../src/drivers/etcd/stored-nodes.ts";
 import { localFileRanges, remoteFileRanges } from "../../../src/drivers/files/file-range.ts";
@@ -44,6 +45,22 @@ it("recognizes a learner in etcd's database and in its member list", needs("etcd
   expect("peers" in listed && listed.peers.filter(({ isLearner }) => isLearner)).toMatchObject([
     { peerUrls: [peerUrl] },
   ]);
+});
+
+it("reads the applied index of a database, unless it is truncated", needs("etcd", "etcdctl"), async () => {
+  const etcd = await startEtcd();
+  onTestFinished(() => etcd.remove());
+  const request = (...words: readonly string[]): string =>
+    etcdctl(`--endpoints=127.0.0.1:${etcd.port}`, ...words);
+  request("put", "large", "x".repeat(100_000));
+  const [, applied = ""] = /"raftIndex":(\d+)/.exec(request("endpoint", "status", "-w", "json")) ?? [];
+  await etcd.stop();
+  const bytes = readFileSync(databaseIn(etcd.dataDir));
+  const readUpTo = (size: number) =>
+    readStoredIndex(async (offset, length) => bytes.subarray(0, size).subarray(offset, offset + length));
+
+  expect(await readUpTo(bytes.length)).toBe(BigInt(applied));
+  expect(await readUpTo(80_000)).toBeNull();
 });
 
 describe("the members in etcd's database", needs("etcd", "etcdctl"), () => {

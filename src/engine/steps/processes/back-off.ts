@@ -19,6 +19,8 @@ export interface BackOffClearer {
   seen(instances: readonly ProcessInstance[]): Promise<void>;
   /** Polls the runtime, at most once a second, and passes the result to `seen`. */
   poll(): Promise<void>;
+  /** True once etcd has crashed after every attempt. It depends on no other process, so waiting longer does not help. */
+  keepsCrashing(): boolean;
 }
 
 /** Returns true if there is at least one process instance and all instances have exited. */
@@ -33,6 +35,9 @@ export function createBackOffClearer(
 ): BackOffClearer {
   let left = processes.restartsAutomatically(consumer) ? maxBackOffClears : 0;
   let downSince: number | null = null;
+  let removals = 0;
+  let keepsCrashing = false;
+  const isLastEtcdAttempt = (): boolean => consumer === "etcd" && removals === maxBackOffClears;
   let polledAt = Number.NEGATIVE_INFINITY;
 
   /** Removes exited instances. Returns false if all remain: some runtime tools cannot remove the CRI plugin's containers. */
@@ -49,6 +54,7 @@ export function createBackOffClearer(
   }
 
   async function seen(instances: readonly ProcessInstance[]): Promise<void> {
+    keepsCrashing = isLastEtcdAttempt() && isDown(instances);
     if (!isDown(instances) || left === 0 || context.signal?.aborted === true) {
       downSince = null;
       return;
@@ -59,11 +65,12 @@ export function createBackOffClearer(
     if ((await processes.isAboutToStart?.(consumer)) === true) return;
     const isRemoved = await remove(instances);
     left = isRemoved ? left - 1 : 0;
+    if (isRemoved) removals += 1;
     if (isRemoved) context.emit({ type: "process", ...eventNode(context, id), consumer, state: "unblocked" });
   }
 
   async function poll(): Promise<void> {
-    if (left === 0 || timer.elapsedMs() - polledAt < pollMs) return;
+    if ((left === 0 && !isLastEtcdAttempt()) || timer.elapsedMs() - polledAt < pollMs) return;
     polledAt = timer.elapsedMs();
     try {
       await seen((await processes.observe(consumer)).instances);
@@ -73,5 +80,5 @@ export function createBackOffClearer(
     }
   }
 
-  return { seen, poll };
+  return { seen, poll, keepsCrashing: () => keepsCrashing };
 }

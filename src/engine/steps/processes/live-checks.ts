@@ -81,7 +81,7 @@ async function runHealthCheck(
  */
 export function healthPolling(
   { timer }: LiveNodePorts,
-  timeoutMs: number,
+  timeoutMs: number | (() => number),
   signal?: AbortSignal,
 ): PollOptions<unknown> {
   return {

@@ -234,7 +234,13 @@ async function untilReturned(
       if (!successor && waitedMs < timeoutMs) await help?.seen(instances);
       return successor;
     },
-    { timer, signal: context.signal, timeoutMs, intervalMs: pollMs, until: Boolean },
+    {
+      timer,
+      signal: context.signal,
+      timeoutMs: () => (help?.keepsCrashing() ? 0 : timeoutMs),
+      intervalMs: pollMs,
+      until: Boolean,
+    },
   );
   return last;
 }

@@ -313,7 +313,8 @@ async function awaitHealthy(
     }
     return null;
   };
-  return (await poll(check, healthPolling(live, timeoutMs, context.signal))).last;
+  const limit = (): number => (help?.keepsCrashing() ? 0 : timeoutMs);
+  return (await poll(check, healthPolling(live, limit, context.signal))).last;
 }
 
 async function failure(
