@@ -34,7 +34,6 @@ describe("the evaluation of a run under load", () => {
   it.each<[string, readonly LoadEvent[]]>([
     ["servers that stop one after the other", [stopped, ready("m1", 9000), stop("m2", 9100)]],
     ["two closed connections at a stop", [fail(4950), stopped, fail(5100)]],
-    ["a reset when a virtual IP moves", [{ type: "moved", at: 5000 }, fail(5100)]],
     ["a server error at an election", [term(3, 5000), fail(5100, { status: 500 })]],
   ])("accepts %s", (_, events) => {
     expect(listBrokenRules([...steady, ...events])).toEqual([]);
@@ -76,20 +75,6 @@ describe("the evaluation of a run under load", () => {
   it("reports a writer that wrote nothing", () => {
     expect(listBrokenRules(steady.slice(0, 21))).toEqual(["no-writes"]);
   });
-
-  it.each([
-    [true, 403, 14_100, []],
-    [false, 403, 14_100, ["rejected"]],
-    [true, 401, 14_100, ["rejected"]],
-    [true, 403, 9100, ["rejected"]],
-    [true, 403, 15_100, ["rejected"]],
-  ])(
-    "excuses only 403 from a starting server (reachable: %s, status %i at %i ms)",
-    (reachesStartingServers, status, at, rules) => {
-      const events = [...steady, stopped, fail(at, { status }), ready("m1", 15_000)];
-      expect(listBrokenRules(events, { reachesStartingServers })).toEqual(rules);
-    },
-  );
 
   it("can forbid every failure", () => {
     expect(listBrokenRules([...steady, stopped, fail(5100)], { maxFailures: 0 })).toEqual([

@@ -65,10 +65,12 @@ describe("the API", needs("cluster", "keepalived", "nginx-stream"), () => {
 
         const load = await cluster.underLoad(async () => (out = await perennial(cluster, renewCa)));
 
-        expectAvailable(load, { ...limits, reachesStartingServers: kind === "nginx" });
+        expectAvailable(load, limits);
         expect(load.stops).toHaveLength(3);
         expect(out.replaceAll(/\s+/g, " ")).toContain(descriptions[kind]);
         expect(out.match(/works after the restart/g)).toHaveLength(3);
+        for (const host of cluster.controlPlane)
+          expect(await cluster.exec(host, "iptables -S INPUT")).not.toContain("perennial");
         await cluster.prove();
       },
     );
@@ -80,7 +82,7 @@ describe("the API", needs("cluster", "keepalived", "nginx-stream"), () => {
         perennial(cluster, "rotate all --finish --restart-workloads --yes"),
       );
 
-      expectAvailable(load, { ...limits, reachesStartingServers: kind === "nginx" });
+      expectAvailable(load, limits);
       await cluster.prove({ rolled: [] });
     });
   }

@@ -130,6 +130,31 @@ describe.each(["kube-vip", "keepalived"] as const)("the virtual IP of %s", (kind
   });
 });
 
+describe("proxies on the nodes", () => {
+  it("reach starting API servers in a plan without the endpoint", async () => {
+    const { run, plainPlan, endpoint } = behind("local-proxy");
+    await run(plainPlan);
+    expect(endpoint.interruptions).toEqual(["m2", "m3", "m1"]);
+  });
+
+  it.each([
+    ["resume", "succeeded"],
+    ["rollback", "rolled-back"],
+  ] as const)("are refused until the server is ready, also with a crash and a %s", async (next, outcome) => {
+    const scene = behind("local-proxy");
+    await scene.stopAt("returned");
+    expect([...scene.endpoint.closed]).toEqual(["m1"]);
+    expect((await scene[next]()).outcome).toBe(outcome);
+    expect([...scene.endpoint.interruptions, ...scene.endpoint.closed, ...scene.warnings()]).toEqual([]);
+  });
+
+  it("are accepted again when the run is cancelled", async () => {
+    const scene = behind("local-proxy");
+    await scene.stopAt("stopping", "cancel");
+    expect([...scene.endpoint.closed]).toEqual([]);
+  });
+});
+
 describe("keepalived", () => {
   it("is started again when the run is cancelled", async () => {
     const scene = behind("keepalived");

@@ -9,7 +9,7 @@ import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
 import type { LiveNodePorts, LiveNodes } from "../../src/engine/ports/live.ts";
 import type { ManyWorld } from "./multi-node-simulator.ts";
 
-export type MemoryEndpointKind = "kube-vip" | "keepalived" | "load-balancer";
+export type MemoryEndpointKind = "kube-vip" | "keepalived" | "load-balancer" | "local-proxy";
 
 const address = "192.0.2.10";
 const local: Endpoint = { scheme: "https", host: "127.0.0.1", port: 6443, serverName: null };
@@ -23,6 +23,8 @@ export class MemoryEndpoint {
   /** The nodes whose agent runs, but never takes the address. */
   readonly deaf = new Set<string>();
   readonly retained = new Set<string>();
+  /** The nodes that refuse connections from other hosts. */
+  readonly closed = new Set<string>();
   /** How long the load balancer skips a server after its stop. */
   riseMs = 0;
   isReachable = true;
@@ -54,6 +56,7 @@ export class MemoryEndpoint {
       "kube-vip": { ...vip, kind: "kube-vip", lease: { namespace: "kube-system", name: "lock" } },
       keepalived: { ...vip, kind: "keepalived", preempts: true, advertSeconds: 1 },
       "load-balancer": { ...usage, kind: "load-balancer" },
+      "local-proxy": { ...usage, kind: "local-proxy" },
     };
     const health = { form: "http", endpoint: local, path: "/readyz" } as const;
     const routing = {
@@ -71,6 +74,7 @@ export class MemoryEndpoint {
     if (this.kind === "keepalived") return present.slice(0, 1);
     return present.filter(
       (node) =>
+        !this.closed.has(node) &&
         this.many.live(node).isWell(apiServer) &&
         this.many.live(node).elapsedMs - (this.stoppedAt.get(node) ?? -Infinity) >= this.riseMs,
     );
@@ -95,6 +99,12 @@ export class MemoryEndpoint {
         holds: () => act(() => this.listTargets().includes(node)),
         retain: () => act(() => void this.retained.add(node)),
         release: () => act(() => this.release(node)),
+        closePort: () => act(() => void this.closed.add(node)),
+        openPort: () =>
+          act(() => {
+            if (this.closed.delete(node) && !this.many.live(node).isWell(apiServer))
+              this.interruptions.push(node);
+          }),
       },
       api: {
         ...base.api,
@@ -149,7 +159,10 @@ export class MemoryEndpoint {
     if (consumer === "kube-vip" && this.lease !== node) this.kubeVipHolders.delete(node);
     if (consumer !== apiServer) return;
     const targets = this.listTargets();
-    const isNeeded = this.kind !== "load-balancer" && (targets.includes(node) || this.retained.has(node));
+    const isNeeded =
+      this.kind === "local-proxy"
+        ? !this.closed.has(node)
+        : this.kind !== "load-balancer" && (targets.includes(node) || this.retained.has(node));
     if (isNeeded || targets.every((one) => one === node)) this.interruptions.push(node);
     this.stoppedAt.set(node, this.many.live(node).elapsedMs);
   }

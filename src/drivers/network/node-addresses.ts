@@ -1,4 +1,4 @@
-// Implements `NodeAddresses` with the programs of iproute2.
+// Implements `NodeAddresses` with iproute2 and iptables.
 import { toCanonicalIp } from "../../core/formats/hosts.ts";
 import { parseVrrpInstances } from "../../core/formats/keepalived.ts";
 import type { EndpointFacts } from "../../core/model/cluster/api-endpoint.ts";
@@ -13,6 +13,8 @@ import { minifyShell, quote } from "../system/quote.ts";
 
 /** The addresses on these two interfaces belong to a load balancer, and are on every node. */
 const listHeld = `ip -o addr | awk '$2 != "lo" && $2 != "kube-ipvs0" { sub("/.*", "", $4); print "held", $4 }'`;
+
+const firewalls = ["iptables -w", "ip6tables -w"];
 
 export function openNodeAddresses(host: Host): NodeAddresses {
   const execute = async (...lines: readonly string[]): Promise<string> => {
@@ -43,7 +45,31 @@ export function openNodeAddresses(host: Host): NodeAddresses {
       // A reset reaches a remote client only while the node has the address. Local clients reconnect to it until it is gone.
       await execute(reset, `! ${isRetained(address)} || ip addr del ${toPrefix(address)} dev lo`, reset);
     },
+    async closePort(port, { fromSeconds, untilSeconds }) {
+      const period = `-m time --datestart ${toNodeTime(fromSeconds)} --datestop ${toNodeTime(untilSeconds)}`;
+      const match = `! -i lo -p tcp --syn --dport ${quote(String(port))} ${period} -m comment --comment ${toComment(port)}`;
+      await execute(
+        ...firewalls.map((firewall) => `${firewall} -I INPUT ${match} -j REJECT --reject-with tcp-reset`),
+      );
+    },
+    async openPort(port) {
+      await execute(
+        ...firewalls.map(
+          (firewall) =>
+            `${firewall} -S INPUT | grep -wF ${toComment(port)} | while read -r _ rule; do ${firewall} -D $rule; done`,
+        ),
+      );
+    },
   };
+}
+
+function toComment(port: number): string {
+  return quote(`perennial-starting-${port}`);
+}
+
+/** Returns a shell word for a time on the node's own clock. */
+function toNodeTime(inSeconds: number): string {
+  return `"$(date -u -d "@$(($(date +%s) + ${Math.ceil(inSeconds)}))" +%Y-%m-%dT%H:%M:%S)"`;
 }
 
 function toPrefix(address: string): string {

@@ -16,6 +16,15 @@ export interface NodeAddresses {
   retain(address: string, seconds: number): Promise<void>;
   /** Ends `retain`. If the address has moved, resets its connections on `port`, which would otherwise hang until a timeout. */
   release(address: string, port: number): Promise<void>;
+  /**
+   * Refuses new connections from other hosts to a TCP port. The kernel enforces the period, which counts from now. Does nothing
+   * on a host that does not support it.
+   */
+  closePort(
+    port: number,
+    period: { readonly fromSeconds: number; readonly untilSeconds: number },
+  ): Promise<void>;
+  openPort(port: number): Promise<void>;
 }
 
 /** The settings come from the current cluster file. A plan can come from a node, so it must not name commands for this machine. */

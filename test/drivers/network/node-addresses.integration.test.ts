@@ -107,3 +107,30 @@ describe("a node's addresses", needs("lab-hosts", "keepalived", "socat", "ss"), 
     expect(await run("ip -o addr")).toMatch(/192\.0\.2\.11.*valid_lft forever/);
   });
 });
+
+it.each(["192.0.2.1", "[2001:db8::1]"])(
+  "closes a port of %s only to other hosts, and only for the given period",
+  needs("lab-hosts", "socat", "iptables"),
+  async (address) => {
+    const { addresses, run } = await startNode();
+    await run(`set -e; ip netns add client; ip link set eth1 netns client; ip -n client link set eth1 up
+      ip -n client addr add 192.0.2.2/24 dev eth1; ip -n client addr add 2001:db8::2/64 dev eth1 nodad
+      ip addr add 2001:db8::1/64 dev eth0 nodad; iptables -A INPUT -p tcp --dport 6443 -j ACCEPT
+      socat TCP6-LISTEN:6443,fork PIPE </dev/null >/dev/null 2>&1 &`);
+    const connect = (prefix = "nsenter --net=/run/netns/client") =>
+      run(`${prefix} socat /dev/null 'TCP:${address}:6443' 2>&1 || :`);
+    const listRules = () => run("iptables -S; ip6tables -S");
+    const before = await listRules();
+    await expect.poll(() => connect(), patience).toBe("");
+
+    await addresses.closePort(6443, { fromSeconds: 0, untilSeconds: 1 });
+    await addresses.closePort(6443, { fromSeconds: 600, untilSeconds: 700 });
+    await expect.poll(() => connect(), patience).toBe("");
+    await addresses.closePort(6443, { fromSeconds: 0, untilSeconds: 600 });
+    await expect.poll(() => connect(), patience).toContain("refused");
+    expect(await connect("")).toBe("");
+
+    await addresses.openPort(6443);
+    expect([await connect(), await listRules()]).toEqual(["", before]);
+  },
+);

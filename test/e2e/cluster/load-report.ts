@@ -41,8 +41,6 @@ export interface LoadReport {
   /** The acknowledged objects that could not be read back. */
   readonly lost: readonly string[];
   readonly stops: readonly Stop[];
-  /** The times at which a stopped API server was ready again. */
-  readonly returns: readonly number[];
   /** The times of etcd's elections. */
   readonly elections: readonly number[];
   /** The times at which a virtual IP moved, which resets its connections. */
@@ -53,8 +51,6 @@ export interface LoadLimits {
   readonly maxGapMs?: number;
   /** The number of failed writes that one stop, election or move may cause. The default is one for each writer. */
   readonly maxFailures?: number;
-  /** True for a proxy without health checks. It also uses a starting API server, which denies requests until it has loaded RBAC. */
-  readonly reachesStartingServers?: boolean;
 }
 
 export interface Violation {
@@ -74,20 +70,17 @@ const writerNames = ["kept-connection", "new-connections"];
 const recordingDelayMs = 1000;
 /** A write that starts later than this after a stop or an election must succeed. */
 const disruptionMs = 2000;
-/** How long an API server may listen before it is ready. */
-const startingMs = 5000;
 
 /** `stored` holds the names of the objects that exist after the load. */
 export function summarizeLoad(events: readonly LoadEvent[], stored: ReadonlySet<string>): LoadReport {
   const writes: Write[] = [];
   const stops: Stop[] = [];
-  const returns: number[] = [];
   const stopped = new Set<string>();
   const termStarts: number[] = [];
   let term = 0;
   for (const event of events.toSorted((a, b) => a.at - b.at)) {
     if (event.type === "write") writes.push(event);
-    if (event.type === "ready" && stopped.delete(event.host)) returns.push(event.at);
+    if (event.type === "ready") stopped.delete(event.host);
     if (event.type === "stopped") stops.push({ at: event.at, hosts: [...stopped.add(event.host)] });
     if (event.type === "term" && event.term > term) {
       term = event.term;
@@ -109,7 +102,6 @@ export function summarizeLoad(events: readonly LoadEvent[], stored: ReadonlySet<
       .map(({ name }) => name)
       .filter((name) => !stored.has(name)),
     stops,
-    returns,
     elections: termStarts.slice(1),
     moves: events.flatMap(({ type, at }) => (type === "moved" ? at : [])),
   };
@@ -147,8 +139,6 @@ export function findViolations(report: LoadReport, limits: LoadLimits = {}): rea
     .toSorted((a, b) => a - b)
     .map((at) => ({ at, allowed: maxFailures }));
   for (const write of report.failures) {
-    const isDuringStart = report.returns.some((at) => write.started < at && write.at > at - startingMs);
-    if (limits.reachesStartingServers && write.status === 403 && isDuringStart) continue;
     const near = disruptions.filter(
       ({ at }) => write.at >= at - recordingDelayMs && write.started <= at + disruptionMs,
     );

@@ -12,6 +12,7 @@ import { poll, sleepFor } from "../../ports/poll.ts";
 import { checkSignal, livePortsForNode, type RunContext } from "../run-context.ts";
 import { awaitEndpoint, listBackends, readApiHealth, readExpectation } from "./backends.ts";
 import { stopUnlessAccepted, warnAbout } from "./problems.ts";
+import { openApiPort } from "./starting-server.ts";
 import { listVirtualIps, moveAway, restartKeepalived } from "./virtual-ip.ts";
 
 /** nginx skips a failed server for this long by default (`fail_timeout`). Each node's proxy counts for itself. */
@@ -63,6 +64,7 @@ export async function rejoinEndpoints(context: RunContext, node: NodeName): Prom
       subject: "kube-apiserver",
       reason: noReason,
     });
+  await openApiPort(context, node);
   if (!(await restore(context, node, absence.units))) return;
   for (const one of listCheckedEndpoints(context))
     await awaitEndpoint(context, one, { node, expected: absence.expected[hostPort(one.endpoint)] ?? "any" });
@@ -89,6 +91,7 @@ async function rejoinOthers(context: RunContext, next: NodeName): Promise<void> 
 export async function cleanUpEndpoints(stopped: RunContext): Promise<void> {
   const context = { ...stopped, signal: undefined };
   for (const [node, { units }] of listAbsentNodes(context)) {
+    await openApiPort(context, node);
     const hasCommands = context.ports.loadBalancer?.changeBackend !== undefined;
     if (context.memory.leftEndpoints.get(node)?.isRestored || (units.length === 0 && !hasCommands)) continue;
     const result = (await awaitHealthy(context, node)) && (await orError(restore(context, node, units)));

@@ -5,6 +5,7 @@ import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import { listRestartSteps } from "../../../core/plan/common/steps.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
 import { poll } from "../../ports/poll.ts";
+import { closeApiPort } from "../../run/endpoints/starting-server.ts";
 import { type RunContext, currentRunView } from "../../run/run-context.ts";
 import { awaitSuccessor, gracePeriod, stopIfThere, reportProcessState } from "./replace-process.ts";
 
@@ -30,6 +31,7 @@ export async function whileDrained<T>(
   const graceSeconds = await gracePeriod(context, live, step);
   const before = instances.map(({ id }) => id);
   await context.journal.append({ type: "bounce-begun", step: step.id, instances: before });
+  await closeApiPort(context, step);
   reportProcessState(context, step, "stopping");
   const stop = (): Promise<void> => stopIfThere(live, step.consumer, graceSeconds);
   const result = await duringShutdown(live, { step, graceSeconds, stop }, restartEtcd);

@@ -15,6 +15,7 @@ import type { LiveNodePorts } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
 import { poll } from "../../ports/poll.ts";
 import { cleanUpEndpoints, leaveEndpoints } from "../../run/endpoints/membership.ts";
+import { closeApiPort, openApiPort } from "../../run/endpoints/starting-server.ts";
 import { withHandover } from "../../run/endpoints/virtual-ip.ts";
 import {
   eventNode,
@@ -177,6 +178,7 @@ async function restartOne(context: RunContext, step: RestartStep): Promise<boole
     etcdMs + (await restartTimeoutMs(live, step)),
     help,
   );
+  if (step.consumer === "kube-apiserver") await openApiPort(context, nodeOf(context, step.id));
   checkSignal(context);
   if (healthProblem !== null) throw await failure(context, live, step, healthProblem);
   await journal.append({
@@ -270,6 +272,7 @@ async function replace(
   if (consumer === "kube-apiserver" && isUp && !step.isOutOfService) await leaveEndpoints(context, node);
   await lock.fence(node);
   context.memory.liveTouched = true;
+  if (consumer === "kube-apiserver") await closeApiPort(context, step);
   return whileDrained(context, { live, etcd: step }, async () => {
     // Draining can take minutes, in which another member may have failed.
     if (needsQuorum && step.drains !== undefined) await guardQuorum(context, step, node);

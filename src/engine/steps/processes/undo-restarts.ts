@@ -12,6 +12,7 @@ import type { LiveNodePorts } from "../../ports/live.ts";
 import type { ProcessInstance } from "../../ports/node-processes.ts";
 import { poll } from "../../ports/poll.ts";
 import { leaveEndpoints } from "../../run/endpoints/membership.ts";
+import { closeApiPort, openApiPort } from "../../run/endpoints/starting-server.ts";
 import { withHandover } from "../../run/endpoints/virtual-ip.ts";
 import {
   eventNode,
@@ -167,6 +168,7 @@ async function restartApiServer(
         failures.push(...(await tryRestart(context, etcd)));
       }));
   await leaveEndpoints(context, nodeOf(context, step.id));
+  await closeApiPort(context, step);
   const own = await tryRestart(context, step, aroundStop);
   failures.push(...own);
   if (failures.length === 0)
@@ -178,6 +180,7 @@ async function restartApiServer(
         context.signal,
       ),
     );
+  await openApiPort(context, nodeOf(context, step.id));
   return failures;
 }
 

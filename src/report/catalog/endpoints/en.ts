@@ -32,7 +32,7 @@ export const endpointNotices: MessagesOf<EndpointNotice> = {
       "kube-vip": `the API endpoint ${endpoint} is a virtual IP of kube-vip: it is moved to another node before its API server or kube-vip stops, and clients reconnect`,
       keepalived: `the API endpoint ${endpoint} is a virtual IP of keepalived: keepalived is stopped on its node before the API server, and started again; all its addresses move, and clients reconnect`,
       "load-balancer": `the API endpoint ${endpoint} is a load balancer: it is checked after each API server restart`,
-      "local-proxy": `the API endpoint ${endpoint} is a proxy on each node: one of these is checked after each API server restart; unless they check /readyz, a starting server can briefly deny requests with status 403`,
+      "local-proxy": `the API endpoint ${endpoint} is a proxy on each node: a temporary iptables rule keeps other hosts away from a restarting API server until it is ready, and one proxy is checked afterwards`,
       unknown: `failed to find out where the API endpoint ${endpoint} leads, so it may be unavailable while an API server restarts; check that the nodes resolve it and have the ip command`,
     })[kind],
   "api-interrupted": ({ endpoint, nodes, because }) =>

@@ -27,7 +27,7 @@ export const endpointNotices: typeof englishNotices = {
       "kube-vip": `API 端点 ${endpoint} 是 kube-vip 的虚拟 IP：停止 API 服务器或 kube-vip 前会先将其迁移到其他节点，客户端将重新连接`,
       keepalived: `API 端点 ${endpoint} 是 keepalived 的虚拟 IP：停止 API 服务器前会先停止该节点的 keepalived，之后再启动；它的所有地址都会迁移，客户端将重新连接`,
       "load-balancer": `API 端点 ${endpoint} 是负载均衡器：每次重启 API 服务器后都会检查该端点`,
-      "local-proxy": `API 端点 ${endpoint} 是各节点上的本地代理：每次重启 API 服务器后都会检查其中一个；若代理不检查 /readyz，正在启动的服务器可能短暂以状态码 403 拒绝请求`,
+      "local-proxy": `API 端点 ${endpoint} 是各节点上的本地代理：API 服务器重启期间，会用一条临时 iptables 规则拒绝其他主机的连接，直到它就绪，随后检查其中一个代理`,
       unknown: `无法确定 API 端点 ${endpoint} 指向何处，API 服务器重启期间它可能不可用；请确认节点能解析该名称，并已安装 ip 命令`,
     })[kind],
   "api-interrupted": ({ endpoint, nodes, because }) =>
