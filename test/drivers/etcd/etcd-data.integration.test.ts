@@ -54,6 +54,10 @@ it("reads the applied index of a database, unless it is truncated", needs("etcd"
     etcdctl(`--endpoints=127.0.0.1:${etcd.port}`, ...words);
   request("put", "large", "x".repeat(100_000));
   const [, applied = ""] = /"raftIndex":(\d+)/.exec(request("endpoint", "status", "-w", "json")) ?? [];
+  // etcd commits to its database after it has responded, and `stop` kills it.
+  await expect
+    .poll(() => readStoredIndex(fileAt(databaseIn(etcd.dataDir))), { timeout: 60_000 })
+    .toBe(BigInt(applied));
   await etcd.stop();
   const bytes = readFileSync(databaseIn(etcd.dataDir));
   const readUpTo = (size: number) =>
