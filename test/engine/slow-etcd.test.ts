@@ -46,6 +46,17 @@ describe("etcd with a start timeout of 400 s", () => {
     expect(many.live("m2").elapsedMs - startedMs).toBeLessThan(120_000);
   });
 
+  it("waits for the last attempt of a member whose first container stays listed", async () => {
+    const { many, run } = createScene({ expired: false }, [5, 5, 5]);
+    Object.assign(many.live("m2").behaviour("etcd"), {
+      crashes: 6,
+      backOffMs: 300_000,
+      returnsAfterMs: 3000,
+      keepsFirstInstance: true,
+    });
+    expect(await run()).toMatchObject({ outcome: "succeeded", error: null });
+  });
+
   it("is renewed and rolled back without losing its quorum", async () => {
     const { many, run } = createScene({ expired: false }, [350, 350, 350]);
     expect(await run()).toMatchObject({ outcome: "succeeded" });

@@ -38,6 +38,7 @@ export function createBackOffClearer(
   let removals = 0;
   let keepsCrashing = false;
   const isLastEtcdAttempt = (): boolean => consumer === "etcd" && removals === maxBackOffClears;
+  const isWatching = (): boolean => left > 0 || isLastEtcdAttempt();
   let polledAt = Number.NEGATIVE_INFINITY;
 
   /** Removes exited instances. Returns false if all remain: some runtime tools cannot remove the CRI plugin's containers. */
@@ -54,15 +55,17 @@ export function createBackOffClearer(
   }
 
   async function seen(instances: readonly ProcessInstance[]): Promise<void> {
-    keepsCrashing = isLastEtcdAttempt() && isDown(instances);
-    if (!isDown(instances) || left === 0 || context.signal?.aborted === true) {
+    if (!isDown(instances) || !isWatching() || context.signal?.aborted === true) {
       downSince = null;
+      keepsCrashing = false;
       return;
     }
     downSince ??= timer.elapsedMs();
     if (timer.elapsedMs() - downSince < downThresholdMs) return;
     downSince = null;
     if ((await processes.isAboutToStart?.(consumer)) === true) return;
+    keepsCrashing = isLastEtcdAttempt();
+    if (keepsCrashing) return;
     const isRemoved = await remove(instances);
     left = isRemoved ? left - 1 : 0;
     if (isRemoved) removals += 1;
@@ -70,7 +73,7 @@ export function createBackOffClearer(
   }
 
   async function poll(): Promise<void> {
-    if ((left === 0 && !isLastEtcdAttempt()) || timer.elapsedMs() - polledAt < pollMs) return;
+    if (!isWatching() || timer.elapsedMs() - polledAt < pollMs) return;
     polledAt = timer.elapsedMs();
     try {
       await seen((await processes.observe(consumer)).instances);
