@@ -4,8 +4,9 @@ import { AppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
 import type { Failpoints } from "../../engine/ports/environment.ts";
 import { errnoOf } from "../system/errno.ts";
-import { childPath } from "./directory-handles.ts";
+import { childPath, syncDirectory } from "./directory-handles.ts";
 import type { Labels } from "./file-labels.ts";
+import type { Target } from "./file-target.ts";
 import type { NodeFiles } from "./node-files.ts";
 import type { DirectoryEntry } from "./node-walk.ts";
 import { withWriteErrors } from "./temporary-file.ts";
@@ -34,4 +35,8 @@ export function unlinkIfThere(place: DirectoryEntry, name: string, object: strin
       if (errnoOf(error) !== "ENOENT") throw error;
     }
   });
+}
+
+export function syncParent(store: FileStoreContext, { object, place }: Target): void {
+  withWriteErrors(object, "sync-directory", () => syncDirectory(place.directory, store.sync));
 }

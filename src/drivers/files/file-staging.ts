@@ -5,15 +5,15 @@ import { matchesWantedAttributes, ownerOnly } from "../../core/model/run/file-re
 import type { StagedFile } from "../../core/model/run/run.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { StageOptions } from "../../engine/ports/store.ts";
-import { childPath, openForReading, syncDirectory } from "./directory-handles.ts";
+import { childPath, openForReading } from "./directory-handles.ts";
 import { statsToAttributes } from "./file-content.ts";
 import type { Labels } from "./file-labels.ts";
-import { failForMissingDirectory, type FileStoreContext } from "./file-replacing.ts";
+import { failForMissingDirectory, type FileStoreContext, syncParent } from "./file-replacing.ts";
 import { expectLive, withTarget, type Target } from "./file-target.ts";
 import { createMissingDirectory } from "./missing-directory.ts";
 import { joinNodePath } from "./node-walk.ts";
 import { withReadErrors } from "./read-errors.ts";
-import { removeQuietly, temporaryName, withWriteErrors, writeTemporary } from "./temporary-file.ts";
+import { removeQuietly, temporaryName, writeTemporary } from "./temporary-file.ts";
 
 /** Writes the new content of a local file to a temporary file in the same directory. Implements `WritableStore.stage`. */
 export async function stageFile(
@@ -55,7 +55,7 @@ async function writeSibling(
   await writeTemporary(file, { object: target.object, failpoints: store.failpoints, sync: store.sync });
   try {
     // A resumed run needs the file's name too, which fsync(2) of the file does not guarantee.
-    withWriteErrors(target.object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));
+    syncParent(store, target);
   } catch (error) {
     removeQuietly(file.path);
     throw error;

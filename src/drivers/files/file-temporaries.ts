@@ -76,18 +76,19 @@ export function sweepFiles(
   addresses: readonly StoredAddress[],
   token: number,
 ): readonly string[] {
-  const swept = new Set<string>();
+  const swept = new Map<string, readonly string[]>();
   for (const address of addresses) {
     const object = store.files.object(address);
     for (const directory of directoriesOf(store.files, address, object)) {
       try {
-        for (const path of sweepDirectory(store, directory, token, object)) swept.add(path);
+        const path = directory.directoryPath;
+        if (!swept.has(path)) swept.set(path, sweepDirectory(store, directory, token, object));
       } finally {
         closeSync(directory.directory);
       }
     }
   }
-  return [...swept].sort();
+  return [...swept.values()].flat().sort();
 }
 
 /**
@@ -114,7 +115,7 @@ function sweepDirectory(
   const names = withReadErrors(object, () => readdirSync(childPath(place.directory, ".")));
   const old = names.filter((name) => (tokenOfTemporary(name) ?? token) < token);
   for (const name of old) unlinkIfThere(place, name, object);
-  if (old.length > 0)
-    withWriteErrors(object, "sync-directory", () => syncDirectory(place.directory, store.sync));
+  // An earlier lock holder may also have been killed between a rename and its sync.
+  withWriteErrors(object, "sync-directory", () => syncDirectory(place.directory, store.sync));
   return old.map((name) => joinNodePath(place.directoryPath, name));
 }

@@ -16,10 +16,15 @@ import type {
   WritableStore,
   LinkOptions,
 } from "../../engine/ports/store.ts";
-import { childPath, syncDirectory } from "./directory-handles.ts";
+import { childPath } from "./directory-handles.ts";
 import { cacheLabels, systemLabels, type Labels } from "./file-labels.ts";
 import { preflightFile } from "./file-preflight.ts";
-import { failForMissingDirectory, unlinkIfThere, type FileStoreContext } from "./file-replacing.ts";
+import {
+  failForMissingDirectory,
+  syncParent,
+  unlinkIfThere,
+  type FileStoreContext,
+} from "./file-replacing.ts";
 import { stageFile } from "./file-staging.ts";
 import {
   expectLive,
@@ -124,10 +129,6 @@ function isAlreadyLive(target: Target, staged: StagedFile): boolean {
 function finishEarlier(store: FileStoreContext, target: Target, staged: StagedFile): void {
   unlinkIfThere(target.place, nameOfTemporary(staged), target.object);
   syncParent(store, target);
-}
-
-function syncParent(store: FileStoreContext, { object, place }: Target): void {
-  withWriteErrors(object, "sync-directory", () => syncDirectory(place.directory, store.sync));
 }
 
 async function remove(

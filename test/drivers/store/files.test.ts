@@ -521,6 +521,12 @@ describe("the file store", () => {
       expect(syncs).toBe(2);
     });
 
+    it("syncs each directory once in a sweep, which completes the rename of a killed rollback", async () => {
+      let syncs = 0;
+      expect(await open({ sync: () => void (syncs += 1) }).sweep([address, address], 2)).toEqual([]);
+      expect(syncs).toBe(1);
+    });
+
     it("removes the temporary file and rethrows on an error at any point of staging", async () => {
       const points = failpoints.filter((point) =>
         /^file\.after-(open|first|write|attr|sync|read)/.test(point),
