@@ -1,7 +1,7 @@
 // Finds the etcd members that have the latest writes while none is healthy. One that failed before the others lacks them (ADR 0045).
 import { posix } from "node:path";
 import type { NodeName } from "../../../core/model/address.ts";
-import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
+import { type MemberReading, servesReads } from "../../../core/model/cluster/quorum.ts";
 import { isAppError, orError } from "../../../core/model/errors.ts";
 import { readStoredIndex } from "../../../drivers/etcd/stored-index.ts";
 import { systemTimer } from "../../../drivers/system/system-timer.ts";
@@ -15,10 +15,7 @@ export async function markNewestMembers(
   members: readonly MemberReading[],
   readIndex: (node: NodeName) => Promise<bigint | null>,
 ): Promise<readonly MemberReading[]> {
-  const isAnyHealthy = members.some(
-    ({ answer }) => !("unreachable" in answer) && answer.readFailure === null,
-  );
-  if (isAnyHealthy || members.length < 2) return members;
+  if (members.some(({ answer }) => servesReads(answer)) || members.length < 2) return members;
   const indexes = await Promise.all(members.map(({ node }) => readIndex(node)));
   const newest = indexes.reduce<bigint>((max, one) => (one !== null && one > max ? one : max), 0n);
   return Promise.all(

@@ -36,6 +36,11 @@ export interface MemberReading {
   readonly hasNewestData?: true;
 }
 
+/** Checks whether a linearizable read through a member succeeded, which shows that it has every write. */
+export function servesReads(answer: MemberReading["answer"]): boolean {
+  return !("unreachable" in answer) && answer.readFailure === null;
+}
+
 /**
  * The settings for running etcdctl on the node of an etcd member. Paths are on that node. If `container` is absent, etcd
  * runs directly on the host.

@@ -2,7 +2,7 @@
 import { isLoopback } from "../../../core/formats/hosts.ts";
 import type { NodeName } from "../../../core/model/address.ts";
 import type { EtcdDirectories } from "../../../core/model/cluster/live.ts";
-import type { MemberReading } from "../../../core/model/cluster/quorum.ts";
+import { servesReads } from "../../../core/model/cluster/quorum.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
 import { isEtcdDenial } from "../../../core/model/etcd-denial.ts";
@@ -81,11 +81,9 @@ async function sourceOf(context: RunContext, step: SnapshotStep): Promise<Source
   if (step.isCopy) return observeMovedMember(context, step);
   const readings = await readMembers(context);
   const own = readings.find(({ node }) => node === nodeOf(context, step.id))?.answer;
-  const isHealthy = (response: MemberReading["answer"]): boolean =>
-    !("unreachable" in response) && response.readFailure === null;
-  const healthy = readings.find(({ answer }) => isHealthy(answer));
+  const healthy = readings.find(({ answer }) => servesReads(answer));
   const other = plannedEtcdMembers(context).find(({ node }) => node === healthy?.node);
-  if (other === undefined || (own !== undefined && isHealthy(own)))
+  if (other === undefined || (own !== undefined && servesReads(own)))
     return {
       live: livePortsForStep(context, step),
       step,
