@@ -4,9 +4,13 @@ import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { planRenewal } from "../../src/app/operations/renew/renewal.ts";
 import { previewRotation } from "../../src/app/operations/rotate/rotate.ts";
-import { listRollbackInterruptions } from "../../src/app/operations/run/rollback-interruptions.ts";
+import {
+  listInterruptionsOfRuns,
+  listRollbackInterruptions,
+} from "../../src/app/operations/run/rollback-interruptions.ts";
 import type { Place } from "../../src/app/target/place.ts";
 import type { Target } from "../../src/app/target/target.ts";
+import { AppError } from "../../src/core/model/errors.ts";
 import type { Plan } from "../../src/core/model/plan/plan.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
 import type { RunView } from "../../src/engine/journal/derive-run.ts";
@@ -102,6 +106,38 @@ it("announces the interruption of a rollback from the present endpoints, or from
   expect(await warn(fixed, ofVirtual)).toContain("192.0.2.12:6443 is unavailable");
   expect(await warn(virtual, ofFixed)).toContain("changed after the run");
   expect(await warn(virtual, ofFixed, "running-or-crashed")).toContain("192.0.2.12:6443 is unavailable");
+});
+
+it("announces each interruption once if several runs are rolled back, although the last restarts no API server", async () => {
+  const fixed = await openBehind("192.0.2.12");
+  const runs = [];
+  for (const request of [
+    { names: ["scheduler.conf"] },
+    { authorities: ["etcd-ca"] },
+    { authorities: ["ca"] },
+  ])
+    runs.push({
+      plan: (await planRenewal(fixed, ask(request))).plan,
+      view: { state: "succeeded" } as RunView,
+    });
+
+  expect(await listInterruptionsOfRuns(await openBehind("192.0.2.10", kubeVip), runs)).toMatchObject([
+    { code: "api-interrupted", because: "changed-since-run" },
+  ]);
+});
+
+it("says that the effect of a rollback is unknown if a node cannot be read", async () => {
+  const target = await openBehind("192.0.2.10", kubeVip);
+  const { plan } = await planRenewal(target, ask({ authorities: ["etcd-ca"] }));
+  const openStore = (): never => {
+    throw new AppError("step-failed", { step: "read", reason: foreignText("EIO") });
+  };
+  const places = target.places.with(1, { ...target.places[1]!, openStore });
+  const run = { plan, view: { state: "succeeded" } as RunView };
+
+  expect(renderApiInterruptions(await listRollbackInterruptions({ ...target, places }, run), "en")).toMatch(
+    /failed to check how clients reach the API.*EIO/,
+  );
 });
 
 it("announces no interruption if the API servers keep running", async () => {

@@ -640,6 +640,7 @@ export function planSamples(text: string) {
     },
     "only-endpoints": { code: "only-endpoints", names: [text] },
     "budget-exceeded": { code: "budget-exceeded", names: [text] },
+    "endpoints-unknown": { code: "endpoints-unknown", reason: foreignText(text) },
     "kubelet-risks-unknown": { code: "kubelet-risks-unknown", reason: foreignText(text) },
     "copies-elsewhere": { code: "copies-elsewhere", places: [text] },
     corrected: {

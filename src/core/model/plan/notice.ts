@@ -247,6 +247,7 @@ export type EndpointNotice =
       readonly nodes: readonly string[];
       readonly because: InterruptionCause;
     }
+  | { readonly code: "endpoints-unknown"; readonly reason: Reason }
   | ({ readonly code: "load-balancer-settings"; readonly isByHand: boolean } & LoadBalancerSettings)
   /** `names` are Services, as `NAMESPACE/NAME`. */
   | { readonly code: "only-endpoints"; readonly names: readonly string[] }

@@ -66,17 +66,19 @@ export function describePlannedRouting(
     .flatMap((one) => describeEndpoint(one, [], false));
 }
 
+/** Lists the nodes whose API servers the rollback of a rolling plan stops, one at a time. */
+export function listRolledServers({ phases }: Plan): readonly NodeName[] {
+  return listRolledSteps(phases).flatMap(({ node, step }) => (stopsApiServer(step) ? node : []));
+}
+
 /** Describes the present endpoints for the rollback of a plan, which can move only the virtual IPs that the plan knows. */
 export function describeRollbackRouting(
   { live, endpoints }: RoutingInput,
   plan: Plan,
 ): readonly EndpointNotice[] {
-  const stopped = plan.rotation
-    ? live.map(({ inventory }) => inventory.node)
-    : listNodeSteps(plan).flatMap(({ node, step }) => (stopsApiServer(step) ? node : []));
-  const planned = plan.nodes?.routing?.endpoints.filter(isVirtualIp).map(identify);
+  const planned = new Set(plan.nodes?.routing?.endpoints.filter(isVirtualIp).map(identify));
   const movable = endpoints?.map((one): ApiEndpoint => {
-    if (!isVirtualIp(one) || planned === undefined || planned.includes(identify(one))) return one;
+    if (!isVirtualIp(one) || planned.has(identify(one))) return one;
     const { endpoint, clients, agents } = one;
     return {
       kind: "fixed",
@@ -86,7 +88,7 @@ export function describeRollbackRouting(
       because: "changed-since-run",
     };
   });
-  return describeRouting({ live, endpoints: movable }, stopped);
+  return describeRouting({ live, endpoints: movable }, listRolledServers(plan));
 }
 
 /** Returns the properties on which the move of a virtual IP depends. */

@@ -15,7 +15,7 @@ const causes: Readonly<Record<InterruptionCause, string>> = {
   "keepalived-uncontrolled":
     "only keepalived's own health check can move this virtual IP; Perennial moves it if keepalived is a systemd unit, or a static pod with nopreempt and state BACKUP on every node",
   "changed-since-run":
-    "this virtual IP was set up or changed after the run, so its rollback may fail to move it",
+    "this virtual IP was unknown to the run or changed after the run, so the rollback may fail to move it",
   "manual-run": "a script or runbook does not move the virtual IP; move it before each restart",
 };
 
@@ -37,6 +37,8 @@ export const endpointNotices: MessagesOf<EndpointNotice> = {
     })[kind],
   "api-interrupted": ({ endpoint, nodes, because }) =>
     `the API${endpoint === null ? " of this node" : ` at ${endpoint}`} is unavailable while kube-apiserver restarts on ${nodes.join(", ")}: ${causes[because]}`,
+  "endpoints-unknown": ({ reason }) =>
+    `failed to check how clients reach the API, so it may be unavailable while an API server restarts (${reason})`,
   "load-balancer-settings": ({ pauseSeconds, commands, isByHand }) =>
     `for each API server restart, ${isByHand ? "you must" : "Perennial will"} ${[
       ...(commands ? [`run \`${commands.remove}\` before it and \`${commands.add}\` after it`] : []),

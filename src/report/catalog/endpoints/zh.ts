@@ -11,7 +11,7 @@ const causes: Readonly<Record<InterruptionCause, string>> = {
   "used-for-ssh": "集群文件通过该虚拟 IP 连接此节点，因此不能迁移它；请改用节点自己的地址",
   "keepalived-uncontrolled":
     "此虚拟 IP 只能由 keepalived 自身的健康检查触发切换；keepalived 以 systemd 单元运行，或以各节点均配置了 nopreempt 和 state BACKUP 的静态 Pod 运行时，Perennial 才能迁移它",
-  "changed-since-run": "此虚拟 IP 是在该次运行之后配置或更改的，回滚时可能无法迁移它",
+  "changed-since-run": "该次运行未记录此虚拟 IP，或其配置在运行之后已更改，回滚时可能无法迁移它",
   "manual-run": "脚本和操作手册不会迁移虚拟 IP；请在每次重启前自行迁移",
 };
 
@@ -32,6 +32,8 @@ export const endpointNotices: typeof englishNotices = {
     })[kind],
   "api-interrupted": ({ endpoint, nodes, because }) =>
     `${nodes.join("、")} 上的 kube-apiserver 重启期间，${endpoint === null ? "该节点的 API" : `API 端点 ${endpoint}`} 不可用：${causes[because]}`,
+  "endpoints-unknown": ({ reason }) =>
+    `无法检查客户端如何访问 API，API 服务器重启期间它可能不可用（${reason}）`,
   "load-balancer-settings": ({ pauseSeconds, commands, isByHand }) =>
     `每次重启 API 服务器时，${isByHand ? "请自行" : "Perennial 将"}${[
       ...(commands ? [`在重启前执行 \`${commands.remove}\`，重启后执行 \`${commands.add}\``] : []),
