@@ -281,10 +281,14 @@ describe("the documents", () => {
   });
 
   it("summarize the measured recoveries in the README", () => {
-    const rows = /(?<=^\| (?:the API is ready|writes through).*\| )[\d.]+(?=x,)/gm;
-    const ratios = read("docs/development/benchmarks.md").match(rows) ?? [];
-    expect(read("README.md")).toContain("about a third of the time");
-    expect(new Set(ratios.map((ratio) => Math.round(1 / Number(ratio))))).toEqual(new Set([3]));
+    const pattern = /^\| (?:the API is ready|writes through).*\| ([\d.]+)x,.*\| ([\d.]+)x,/gm;
+    const rows = [...read("docs/development/benchmarks.md").matchAll(pattern)];
+    const percentages = (column: number) => rows.map((row) => Math.round(100 * Number(row[column])));
+    const [medians, worst] = [percentages(1), percentages(2)];
+    const summary = new RegExp(
+      ` ${Math.min(...medians)}%.* ${Math.max(...medians)}%.* ${Math.max(...worst)}%`,
+    );
+    for (const page of ["README.md", "README.zh.md"]) expect(read(page)).toMatch(summary);
   });
 
   it("have upgrade notes for each release in the changelog", () => {
