@@ -37,6 +37,9 @@ export function unlinkIfThere(place: DirectoryEntry, name: string, object: strin
   });
 }
 
-export function syncParent(store: FileStoreContext, { object, place }: Target): void {
+export function syncParent(
+  store: FileStoreContext,
+  { object, place }: Pick<Target, "object" | "place">,
+): void {
   withWriteErrors(object, "sync-directory", () => syncDirectory(place.directory, store.sync));
 }

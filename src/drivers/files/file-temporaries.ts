@@ -4,8 +4,13 @@ import { closeSync, readdirSync, renameSync } from "node:fs";
 import { posix } from "node:path";
 import type { StoredAddress } from "../../core/model/address.ts";
 import type { StagedFile } from "../../core/model/run/run.ts";
-import { childPath, syncDirectory } from "./directory-handles.ts";
-import { failForMissingDirectory, unlinkIfThere, type FileStoreContext } from "./file-replacing.ts";
+import { childPath } from "./directory-handles.ts";
+import {
+  failForMissingDirectory,
+  syncParent,
+  unlinkIfThere,
+  type FileStoreContext,
+} from "./file-replacing.ts";
 import { nameOfTemporary, verifyTemporary } from "./file-target.ts";
 import type { NodeFiles } from "./node-files.ts";
 import { joinNodePath, type DirectoryEntry } from "./node-walk.ts";
@@ -31,7 +36,7 @@ export function adoptFile(store: FileStoreContext, staged: StagedFile, token: nu
       withWriteErrors(staged.object, "adopt-temporary", () =>
         renameSync(childPath(directory.directory, oldName), childPath(directory.directory, newName)),
       );
-      withWriteErrors(staged.object, "sync-directory", () => syncDirectory(directory.directory, store.sync));
+      syncParent(store, { object: staged.object, place: directory });
     }
     verifyTemporary(store.files, { object: staged.object, place: directory, content: null }, adopted);
     return adopted;
@@ -64,7 +69,7 @@ export function discardFile(store: FileStoreContext, staged: StagedFile): void {
   if (!directory) return;
   try {
     unlinkIfThere(directory, name, staged.object);
-    withWriteErrors(staged.object, "sync-directory", () => syncDirectory(directory.directory, store.sync));
+    syncParent(store, { object: staged.object, place: directory });
   } finally {
     closeSync(directory.directory);
   }
@@ -116,6 +121,6 @@ function sweepDirectory(
   const old = names.filter((name) => (tokenOfTemporary(name) ?? token) < token);
   for (const name of old) unlinkIfThere(place, name, object);
   // An earlier lock holder may also have been killed between a rename and its sync.
-  withWriteErrors(object, "sync-directory", () => syncDirectory(place.directory, store.sync));
+  syncParent(store, { object, place });
   return old.map((name) => joinNodePath(place.directoryPath, name));
 }

@@ -44,7 +44,7 @@ function listRolledSteps(phases: readonly Phase[]): ReturnType<typeof listNodeSt
 
 /** Lists the nodes whose API server a plan stops. The outage order has its own warning. */
 function listStoppedServers(
-  { isSingleNode }: ClusterPlanInput,
+  { isSingleNode }: Pick<ClusterPlanInput, "isSingleNode">,
   phases: readonly Phase[],
 ): readonly NodeName[] {
   const steps = isSingleNode ? listNodeSteps({ phases }) : listRolledSteps(phases);
@@ -68,7 +68,7 @@ export function describePlannedRouting(
 
 /** Lists the nodes whose API servers the rollback of a rolling plan stops, one at a time. */
 export function listRolledServers({ phases }: Plan): readonly NodeName[] {
-  return listRolledSteps(phases).flatMap(({ node, step }) => (stopsApiServer(step) ? node : []));
+  return listStoppedServers({}, phases);
 }
 
 /** Describes the present endpoints for the rollback of a plan, which can move only the virtual IPs that the plan knows. */
