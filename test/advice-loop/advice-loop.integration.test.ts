@@ -42,6 +42,7 @@ const formerViolations = [
   "kubeadm-ha: rebuilt@m1/node, certificate-is-text@m2/front-proxy-client",
   "kubeasz-ha: copied-from-first-node@m2/kubelet-server",
   "kubeasz-ha: rebuilt@w1/node",
+  "kubeasz-ha: missed-ca-renewal@w1/ca",
   "kubeadm-other-directory: issued-in-the-future@node",
 ];
 

@@ -117,6 +117,8 @@ const kinds: readonly Kind[] = [
       /pull(?:ing)?(?: and unpack)? image|ErrImagePull|ImagePullBackOff|failed to resolve (?:reference|image)|\/v2\/[\w./-]*(?:manifests|blobs)\/|https:\/\/[^\s/]+\/v[12]\/(?:_ping)?["\s:]|docker login|tryLoginWithRegHost/i,
     host: /image:? "?((?:[\w-]+\.)+[\w-]+(?::\d+)?|localhost(?::\d+)?)\//,
   },
+  // kine connects k3s and RKE2 to an SQL database.
+  { kind: "datastore", pattern: /building kine|starting kine backend|creating storage endpoint/ },
   { kind: "oidc", pattern: /\boidc\b|openid-configuration/i },
   {
     kind: "aggregated-api",

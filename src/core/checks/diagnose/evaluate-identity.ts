@@ -16,6 +16,7 @@ import {
   findSlotByPath,
   slotsNamed,
 } from "./knowledge.ts";
+import { findCaDateCause } from "./kubeconfig-ca-dates.ts";
 import { isStartupError, isObsoleteError } from "./obsolete-errors.ts";
 
 export function evaluateKeyMismatch(symptom: Symptom, node: NodeKnowledge | null): readonly DiagnosisDraft[] {
@@ -72,7 +73,9 @@ function byFinding(
 ): readonly DiagnosisDraft[] {
   const log = logEvidence(symptom);
   if (node === null) return [{ cause, certainty: "likely", evidence: [log, { code: "no-facts" }] }];
-  const all = node.findings.filter(({ code, severity }) => codes.includes(code) && severity !== "info");
+  const all = node.findings.filter(
+    (one) => codes.includes(one.code) && one.severity !== "info" && findCaDateCause(one) === null,
+  );
   const atPath = findSlotByPath(node, symptom.params.path);
   const names = atPath === null ? findCandidateSlotNames(symptom) : [atPath.slot.name];
   const relevant = all.filter(({ name }) => names?.includes(name) !== false);

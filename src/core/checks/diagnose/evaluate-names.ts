@@ -3,13 +3,19 @@ import type { Evidence, Symptom } from "../../model/checks/diagnosis.ts";
 import { subjectAltNames } from "../../pki/extensions.ts";
 import { tryParseIpAddress } from "../../pki/ip-address.ts";
 import type { SlotFacts } from "../facts.ts";
+import { isSignedByCluster } from "../kubeconfigs/relation.ts";
+import { memberCountBeyondNode } from "../nodes/several-members.ts";
+import { addNameStep } from "./add-name-step.ts";
 import { findCandidateSlotNames } from "./candidate-slots.ts";
 import { type DiagnosisDraft, logEvidence } from "./draft.ts";
+import { isApiServerName } from "./holder.ts";
 import { type NodeKnowledge, toConcernedCertificate, storedLeaf, slotsNamed } from "./knowledge.ts";
 import { canonicalizeHost, isEtcdMember, isLocalTarget, isThisNode } from "./node-addresses.ts";
+import { recoveryStep } from "./recovery-step.ts";
 
 const cause = "wrong-name";
-const servers = ["apiserver", "etcd-server", "etcd-peer", "kubelet-server"];
+const controlPlaneServers = ["apiserver", "etcd-server", "etcd-peer"];
+const servers = [...controlPlaneServers, "kubelet-server"];
 
 /**
  * Diagnoses a host name mismatch. Identifies the certificate by the SANs that the log line lists, and checks whether the
@@ -25,7 +31,7 @@ export function evaluateNameMismatch(
   const subject = isCut === true ? null : (wanted ?? null);
   if (node === null) return [{ cause, certainty: "likely", evidence: [log, { code: "no-facts" }], subject }];
   if (wanted === undefined) return [{ cause, certainty: "possible", evidence: [log], subject }];
-  const all = slotsNamed(node, servers);
+  const all = slotsNamed(node, listServersAt(symptom.params.port));
   const byNames = names.length === 0 ? [] : all.filter((slot) => isListed(slot, names));
   if (side === "client") return evaluatePeerAddress(symptom, byNames, node);
   const candidateNames = findCandidateSlotNames(symptom);
@@ -33,8 +39,11 @@ export function evaluateNameMismatch(
   const relevant = byNames.length > 0 ? byNames : byPlace;
   const lacking = relevant.filter((slot) => !hasName(slot, wanted));
   if (lacking.length > 0 && isCut !== true) {
-    const evidence = byNames.length > 0 ? lacking.map(({ slot }) => sameNames(slot.name, wanted)) : [];
-    const certainty = byNames.length > 0 ? "confirmed" : "likely";
+    const evidence =
+      byNames.length > 0
+        ? lacking.map(({ slot }) => sameNames(slot.name, wanted))
+        : confirmOwnKubelet(symptom, lacking, node);
+    const certainty = evidence.length > 0 ? "confirmed" : "likely";
     return [
       {
         cause,
@@ -52,6 +61,51 @@ export function evaluateNameMismatch(
       { cause, certainty, certificates: lacking.map(toConcernedCertificate), evidence: [log], subject },
     ];
   }
+  return (
+    evaluateOtherApiServer(symptom, slotsWithName, node) ?? ruleOutMissingName(symptom, slotsWithName, wanted)
+  );
+}
+
+/** Separates the kubelet from the other servers of its node, whose certificates often have the same addresses. */
+function listServersAt(port: number | undefined): readonly string[] {
+  if (port === undefined) return servers;
+  return port === 10_250 ? ["kubelet-server"] : controlPlaneServers;
+}
+
+/** Returns evidence if the client requested this node's kubelet. A self-signed certificate needs more than the name. */
+function confirmOwnKubelet(
+  { params: { port, wanted = "" } }: Symptom,
+  lacking: readonly SlotFacts[],
+  node: NodeKnowledge,
+): readonly Evidence[] {
+  if (port !== 10_250 || isThisNode(wanted, node) !== true) return [];
+  return lacking
+    .filter((slot) => isSignedByCluster(node.facts, slot))
+    .map(({ slot }) => ({ code: "name-missing", name: slot.name, wanted }));
+}
+
+/** Detects a name that was added on this control-plane node only: the line lists the SANs of another API server. */
+function evaluateOtherApiServer(
+  symptom: Symptom,
+  slotsWithName: readonly SlotFacts[],
+  node: NodeKnowledge,
+): readonly DiagnosisDraft[] | null {
+  const { wanted = "", names = [] } = symptom.params;
+  const own = slotsWithName.find(({ slot }) => slot.name === "apiserver");
+  if (own === undefined || memberCountBeyondNode(node.facts) === null) return null;
+  if (!names.some(isApiServerName) || names.every((name) => hasName(own, name))) return null;
+  const step = addNameStep([own.slot.id], wanted, node);
+  if (step.scope !== "control-plane") return null;
+  const evidence = [{ code: "name-is-there", name: own.slot.name, wanted } as const, logEvidence(symptom)];
+  return [{ cause, certainty: "likely", evidence, subject: wanted, step: recoveryStep(node) ?? step }];
+}
+
+function ruleOutMissingName(
+  symptom: Symptom,
+  slotsWithName: readonly SlotFacts[],
+  wanted: string,
+): readonly DiagnosisDraft[] {
+  const log = logEvidence(symptom);
   const nameEvidence = slotsWithName.map(({ slot }): Evidence => ({
     code: "name-is-there",
     name: slot.name,
@@ -69,7 +123,7 @@ export function evaluateNameMismatch(
       certainty: "rejected",
       certificates: slotsWithName.map(toConcernedCertificate),
       evidence: [...nameEvidence, log],
-      subject,
+      subject: wanted,
     },
     loaded,
   ];

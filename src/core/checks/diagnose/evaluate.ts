@@ -41,6 +41,7 @@ import {
 import { evaluateClock, evaluateExpired, evaluateLoopback, evaluateNotYetValid } from "./evaluate-time.ts";
 import { explain } from "./explain.ts";
 import { type NodeKnowledge, slotsNamed } from "./knowledge.ts";
+import { withDownload } from "./manifest-download.ts";
 import { evaluateUnavailableAddress } from "./moved-node.ts";
 import { evaluateFormerAddress } from "./moved-server.ts";
 import { isEtcdMember, isLocalTarget, isThisNode } from "./node-addresses.ts";
@@ -136,11 +137,8 @@ export function evaluateSymptom(logged: Symptom, node: NodeKnowledge | null): re
         : evaluateAttributed(symptom, attribute(symptom, node), node).flatMap((draft) =>
             weighAgainstFiles(draft, symptom, node),
           );
-  return applyHistory(
-    drafts.map((draft) => explain(draft, symptom, node)),
-    symptom,
-    node,
-  );
+  const explained = drafts.map((draft) => explain(draft, symptom, node));
+  return withDownload(applyHistory(explained, symptom, node), symptom);
 }
 
 /** Replaces an etcd member's ID with its address if the name that the client requested belongs to this node. */
@@ -244,9 +242,18 @@ function evaluateAsWritten(symptom: Symptom, node: NodeKnowledge | null): readon
  * its host name and one year. One with IP addresses was signed by a CA, as are those of the read-only distributions.
  */
 function isSelfSignedKubelet({ code, params }: Symptom, node: NodeKnowledge | null): boolean {
-  const { port, side, names = [] } = params;
+  const { port, side, names = [], wanted } = params;
   if (port !== 10_250 || side !== "dialled" || node?.facts.inventory.nodes[0]?.owner !== undefined)
     return false;
-  if (code === "wrong-name") return names.every((name) => tryParseIpAddress(name) === undefined);
-  return code === "unknown-authority" || code === "expired";
+  if (code !== "wrong-name") return code === "unknown-authority" || code === "expired";
+  const hasNoDnsName = params.names?.length === 0 && tryParseIpAddress(wanted ?? "") === undefined;
+  if (hasNoDnsName || (node !== null && hasInstalledKubeletCertificate(node))) return false;
+  return names.every((name) => tryParseIpAddress(name) === undefined);
+}
+
+/** Checks whether the kubelet is configured with a CA-signed certificate. An installer does that on every node. */
+function hasInstalledKubeletCertificate(node: NodeKnowledge): boolean {
+  return slotsNamed(node, ["kubelet-server"]).some(
+    (one) => one.slot.origin.kind !== "default" && isSignedByCluster(node.facts, one),
+  );
 }

@@ -82,8 +82,8 @@ function inspect(symptom: Symptom): DiagnosisStep | undefined {
 }
 
 /**
- * Explains a confirmed diagnosis. Only a missing name in the kubelet's serving certificate needs this, because Perennial does not
- * reissue that certificate for a new name.
+ * Explains a confirmed diagnosis. Only a missing name in the kubelet's serving certificate needs this, because the remedy depends
+ * on who issues that certificate.
  */
 function readConfirmed({ draft, node, holder }: ExplanationInput): Reading | null {
   if (draft.cause === "join-refused") return readJoin(draft);
@@ -126,6 +126,8 @@ function readUnconfirmed(input: ExplanationInput): Reading | null {
     "wrong-name": () => readName(input),
     "wrong-usage": () => readUsage(input),
     "refused-by-peer": () => ({ code: "alert", step: node === null ? examinePeerStep(symptom) : undefined }),
+    // No command can fetch a database's certificate, so the fix is the only advice.
+    refused: () => (holder === "datastore" ? { code: "alert" } : null),
     unauthorized: () => readUnauthorized(input),
     "key-mismatch": () => ({ ...file, code: "mismatched-key" }),
     "file-broken": () => ({ ...file, code: "unreadable-file" }),

@@ -20,6 +20,7 @@ import {
   slotCertificatePath,
   slotsNamed,
 } from "./knowledge.ts";
+import { findCaDateCause } from "./kubeconfig-ca-dates.ts";
 import { diagnoseLostAddresses } from "./moved-node.ts";
 import { diagnoseMovedServer, isFormerAddress } from "./moved-server.ts";
 import { diagnoseApiOutage } from "./outage-draft.ts";
@@ -80,7 +81,7 @@ export function diagnoseFromFacts(
 }
 
 function fromFindings(node: NodeKnowledge): readonly DiagnosisDraft[] {
-  return node.findings.flatMap((finding) => {
+  return node.findings.flatMap((finding): readonly DiagnosisDraft[] => {
     const cause = causes[finding.code];
     if (cause === undefined || finding.severity === "info" || hasBetterExplanation(node, finding)) return [];
     // A name that the manifests require but the certificate lacks may not be used by any client.
@@ -88,7 +89,12 @@ function fromFindings(node: NodeKnowledge): readonly DiagnosisDraft[] {
       finding.code === "san-missing" || isUnreferenced(node, finding) ? "likely" : "confirmed";
     // A file that this user cannot read may still be readable by its process, so it implies no impact.
     const certificates = isPermissionFinding(finding) ? [] : [findConcernedCertificate(node, finding)];
-    return [{ cause, certainty, certificates, evidence: [toFindingEvidence(finding)] }];
+    const evidence = [toFindingEvidence(finding)];
+    const ofDates = findCaDateCause(finding);
+    if (ofDates === null) return [{ cause, certainty, certificates, evidence }];
+    // The dates of the kubeconfig's client certificate would mislead.
+    const files = certificates.map((one) => ({ ...one, notBefore: null, notAfter: null }));
+    return [{ cause: ofDates, certainty, certificates: files, evidence, subject: "kubeconfig-ca" }];
   });
 }
 

@@ -10,6 +10,8 @@ const byService: Readonly<Record<Service["kind"], CertificatePresenter>> = {
   webhook: "webhook",
   "aggregated-api": "aggregated-api",
   oidc: "oidc",
+  datastore: "datastore",
+  download: "download",
   page: "server",
   proxy: "unknown",
   service: "server",

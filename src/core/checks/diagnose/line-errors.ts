@@ -27,9 +27,14 @@ const faults: readonly (readonly [LineFault, RegExp])[] = [
     /parent certificate cannot sign this kind|not authorized to sign (?:other certificates|for this name)|too many intermediates|invalid CA certificate/,
   ],
   [
+    "invalid-san",
+    /x509: (?:cannot parse (?:dnsName|rfc822Name|URI|IP address)(?: "([^"]{1,253})")?|SAN \w+ is malformed)/,
+  ],
+  [
     "malformed",
     /x509: (negative serial number|unhandled critical extension|malformed [\w ]{1,30}|certificate contains duplicate extensions?|invalid (?:key usage|basic constraints|certificate policies)|trailing data)/,
   ],
+  ["malformed", /tls: failed to parse (?:certificate from server|client certificate): ([^"]{1,100})/],
   ["missing-key-identifier", /Missing (?:Authority|Subject) Key Identifier/i],
   // NSS reports this for a certificate that has the subject of its CA.
   ["bad-signature", /SEC_ERROR_BAD_SIGNATURE|Peer's certificate has an invalid signature/],

@@ -23,7 +23,11 @@ export function roleOfSlot({ inventory }: Facts, { slot, certificate }: SlotFact
   const subject = parseName(leaf.subjectDer);
   const name = commonName(subject) ?? "";
   const usages: readonly string[] = extendedKeyUsages(leaf)?.usages ?? [];
-  const isServer = usages.includes("serverAuth");
+  // A certificate without extended key usages is valid for any purpose (RFC 5280 section 4.2.1.12).
+  const isServer =
+    usages.length > 0
+      ? usages.includes("serverAuth")
+      : slot.holder.form === "pem" && subjectAltNames(leaf).length > 0 && !slot.name.includes("client");
   if (slot.name.includes("etcd")) {
     if (!isServer) return "apiserver-etcd-client";
     return slot.name.includes("peer") ? "etcd-peer" : "etcd-server";

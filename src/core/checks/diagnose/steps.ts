@@ -1,7 +1,10 @@
 // Chooses the next step for a diagnosed cause. The choice takes the node's findings into account, and is never a renewal that would
 // be refused.
 import type { CauseCode, Diagnosis, Service, DiagnosisStep } from "../../model/checks/diagnosis.ts";
+import type { SlotId } from "../../model/pki/inventory.ts";
+import { isSignedByCluster } from "../kubeconfigs/relation.ts";
 import { memberCountBeyondNode } from "../nodes/several-members.ts";
+import { addNameStep } from "./add-name-step.ts";
 import { type NodeKnowledge, slotsNamed, adminFile } from "./knowledge.ts";
 import { otherFaultStep } from "./other-fault-step.ts";
 import { recoveryStep, stepForCertificates, stepForOtherProblems } from "./recovery-step.ts";
@@ -165,6 +168,8 @@ function tokenStep(subject: string | null): DiagnosisStep | null {
 }
 
 function serviceStep({ kind, address }: Service): DiagnosisStep {
+  // SQL databases negotiate TLS in their own protocols, which `inspect` does not support.
+  if (kind === "datastore") return { code: "none" };
   const [, namespace] = /^[\w-]+\.([\w-]+)\.svc\b/.exec(address ?? "") ?? [];
   // The fault may be in the `caBundle`, which no Secret shows. `check` does not connect to a webhook with a URL.
   if (kind === "aggregated-api" || (kind === "webhook" && (namespace !== undefined || address === null)))
@@ -184,18 +189,22 @@ function byName(
   { cause, certificates, subject, certainty }: DiagnosisWithoutStep,
   { node, look }: CandidateSteps,
 ): DiagnosisStep {
-  const slots = certificates.flatMap(({ slot, name }) =>
-    slot === null || name === "kubelet-server" || node.facts.slots.get(slot)?.slot.management === "observe"
-      ? []
-      : [slot],
-  );
+  const slots = certificates.flatMap(({ slot }) => (slot !== null && canReissue(slot, node) ? [slot] : []));
   const added =
     cause === "wrong-name" && subject !== null ? ownerNameStep(subject, certificates, node) : null;
   if (added !== null) return added;
   if (slots.length === 0 && certificates[0]?.name === "kubelet-server") return servingStep(node);
   if (slots.length === 0 || certainty === "possible") return look;
   if (cause === "wrong-usage") return { code: "renew", slots, sans: [] };
-  return subject === null ? look : { code: "renew", slots, sans: [subject] };
+  return subject === null ? look : addNameStep(slots, subject, node);
+}
+
+/** Checks whether a renewal can correct a certificate. It does not help a kubelet that signs or requests its own. */
+function canReissue(id: SlotId, { facts }: NodeKnowledge): boolean {
+  const stored = facts.slots.get(id);
+  if (stored?.slot.management === "observe") return false;
+  if (stored?.slot.name !== "kubelet-server") return true;
+  return stored.slot.isRotatedByKubelet !== true && isSignedByCluster(facts, stored);
 }
 
 /**

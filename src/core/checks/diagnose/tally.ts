@@ -1,5 +1,6 @@
 // Aggregates log lines into symptoms one at a time, so that memory use depends on the distinct errors and not on the log's size.
 import type { LogEvidence, LogLine, Symptom } from "../../model/checks/diagnosis.ts";
+import { findDownload } from "./manifest-download.ts";
 import { type LineSymptom, isNameCut } from "./symptoms.ts";
 import { createWriterHistory } from "./writer-history.ts";
 
@@ -32,7 +33,10 @@ export function createTally(recogniseLine: (line: LogLine) => LineSymptom | null
   const history = createWriterHistory();
   let lines = 0;
   let newest: Tally["newest"] = null;
-  const fold = (line: LogLine, recognised: LineSymptom): void => {
+  let previous: LogLine | null = null;
+  let download: Symptom["params"]["download"];
+  const fold = (line: LogLine, alone: LineSymptom): void => {
+    const recognised = download ? { ...alone, params: { ...alone.params, download } } : alone;
     const key = keyOf(recognised, line);
     const before = found.get(key);
     if (before === undefined && found.size >= maxSymptoms) return;
@@ -42,6 +46,8 @@ export function createTally(recogniseLine: (line: LogLine) => LineSymptom | null
     add(line, continuation = null) {
       lines += 1;
       history.add(line);
+      download = findDownload(line, previous);
+      previous = line;
       if (line.at !== null && line.isYearGuessed !== true && (newest === null || line.at > newest.at))
         newest = { at: line.at, source: line.source };
       const singleLineSymptom = recogniseLine(line);

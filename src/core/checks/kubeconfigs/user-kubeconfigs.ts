@@ -4,6 +4,7 @@ import type { AnyFinding } from "../../model/checks/finding.ts";
 import { isIssued } from "../../model/pki/inventory.ts";
 import { isDefaultKubeconfig, isInHome } from "../../model/pki/kubeconfig-file.ts";
 import { isExpired } from "../../model/pki/validity.ts";
+import type { Certificate } from "../../pki/certificate.ts";
 import { isSignedBy } from "../../pki/verify.ts";
 import { isSameAuthority } from "../certificates/issuer-checks.ts";
 import { findOriginalSlot, findUnreadableOriginal } from "../certificates/originals.ts";
@@ -38,7 +39,13 @@ declare module "../../model/checks/finding.ts" {
     /** kubectl's default kubeconfig authenticates as a node or a control-plane component. */
     "kubeconfig-of-component": WrongKubeconfig & { readonly user: string };
     /** The entry `cluster` has no valid certificate of the CA in `caPath`, and no renewal updates it. */
-    "kubeconfig-rejects-server": { readonly path: string; readonly cluster: string; readonly caPath: string };
+    "kubeconfig-rejects-server": {
+      readonly path: string;
+      readonly cluster: string;
+      readonly caPath: string;
+      /** Set if the entry has the right CA, but an expired certificate of it. */
+      readonly isExpired?: true;
+    };
   }
 }
 
@@ -122,7 +129,15 @@ function checkEntry(facts: Facts, entry: KubeconfigEntry, relation: Relation): r
   // A renewal corrects the CA of a copy.
   const isCopy = stored && (findOriginalSlot(facts, stored) ?? findUnreadableOriginal(facts, stored));
   if (isCopy && cluster.isEmbedded) return [];
-  return [report("kubeconfig-rejects-server", "warning", { path: file.path, cluster: cluster.name, caPath })];
+  const expiry = listMatchingCas(facts, entry).length > 0 && ({ isExpired: true } as const);
+  return [
+    report("kubeconfig-rejects-server", "warning", {
+      path: file.path,
+      cluster: cluster.name,
+      caPath,
+      ...expiry,
+    }),
+  ];
 }
 
 function describeWrongFile(
@@ -145,16 +160,26 @@ function describeWrongFile(
   };
 }
 
+function listCurrentCas(facts: Facts): readonly Certificate[] {
+  return listClusterCas(facts).filter((one) => !isExpired(one, facts.at));
+}
+
+/** Returns the entry's certificates of the cluster CA or of its issuer, regardless of their dates. */
+function listMatchingCas(facts: Facts, entry: KubeconfigEntry): readonly Certificate[] {
+  const current = listCurrentCas(facts);
+  return listTrustedCas(entry).filter((one) =>
+    current.some((ca) => isSameAuthority(ca, one) || isSignedBy(ca, one)),
+  );
+}
+
 /** Checks whether an entry rejects the API server. Behind another address, a proxy may have a certificate from another CA. */
 function lacksValidCa(facts: Facts, entry: KubeconfigEntry): boolean {
   const trusted = listTrustedCas(entry);
-  const current = listClusterCas(facts).filter((one) => !isExpired(one, facts.at));
-  const matching = trusted.filter((one) =>
-    current.some((ca) => isSameAuthority(ca, one) || isSignedBy(ca, one)),
-  );
+  const matching = listMatchingCas(facts, entry);
   if (matching.length > 0) return matching.every((one) => isExpired(one, facts.at));
   // If the API server's certificate is not from the stored CA, that CA may be the wrong one.
   const server = facts.slots.get(`${entry.file.node}/apiserver`);
-  const isCaInUse = current.length > 0 && server !== undefined && isSignedByCluster(facts, server);
+  const isCaInUse =
+    listCurrentCas(facts).length > 0 && server !== undefined && isSignedByCluster(facts, server);
   return trusted.length > 0 && isCaInUse && hasOwnServer(facts, entry);
 }

@@ -93,6 +93,8 @@ export interface Service {
     | "webhook"
     | "aggregated-api"
     | "oidc"
+    | "datastore"
+    | "download"
     | "page"
     | "proxy"
     | "service"
@@ -135,6 +137,8 @@ export interface SymptomParams {
   /** Name of the hosted mesh, or of the platform component that serves the web page. */
   readonly subject?: string;
   readonly service?: Service;
+  /** The server of the manifest URL in the kubectl command that precedes the line. */
+  readonly download?: { readonly host: string; readonly port: number };
   readonly side?: CertificateSide;
   /** The host that the logging program connected to. */
   readonly target?: string;
@@ -281,6 +285,7 @@ export type Evidence =
   | { readonly code: "same-serial"; readonly name: string; readonly serialHex: string }
   | { readonly code: "same-date"; readonly name: string; readonly notAfter: number }
   | { readonly code: "same-names"; readonly name: string; readonly wanted: string }
+  | { readonly code: "name-missing"; readonly name: string; readonly wanted: string }
   | { readonly code: "name-is-there"; readonly name: string; readonly wanted: string }
   /** Each of these certificates is valid, matches its key and is signed by the CA on this node. */
   | { readonly code: "all-well"; readonly names: readonly string[]; readonly firstEnd: number | null }
@@ -399,6 +404,13 @@ export type DiagnosisStep =
       readonly slots: readonly SlotId[];
       readonly sans: readonly string[];
       readonly renewal?: Renewal;
+      /**
+       * Set if other nodes take part:
+       * - `shared`: every API server needs the SANs, but no other one is known.
+       * - `control-plane`: every API server needs the SANs, and there are several.
+       * - `worker`: a control-plane node has to sign the certificate.
+       */
+      readonly scope?: "shared" | "control-plane" | "worker";
     }
   | { readonly code: "recreate"; readonly authority: string; readonly renewal: Renewal }
   /** Files have to be repaired first. */

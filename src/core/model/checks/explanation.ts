@@ -19,6 +19,10 @@ export type CertificatePresenter =
   | "webhook"
   | "aggregated-api"
   | "oidc"
+  /** The external database of k3s or RKE2. */
+  | "datastore"
+  /** The server from which kubectl downloads a manifest. */
+  | "download"
   | "server"
   | "client"
   | "unknown";
@@ -35,6 +39,7 @@ export type LineFault =
   | "unusable-key"
   | "issuer-not-ca"
   | "malformed"
+  | "invalid-san"
   | "missing-key-identifier"
   | "bad-signature"
   | "revoked"

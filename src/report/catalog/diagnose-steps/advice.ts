@@ -10,6 +10,7 @@ import {
   clusterCommand,
   firstClusterCommand,
   initArguments,
+  remoteClusterCommands,
   suggestedPath,
 } from "../../commands/cluster-file.ts";
 import { etcdctl, freeEtcdSpaceCommand } from "../../commands/etcdctl.ts";
@@ -69,11 +70,15 @@ export function stepCommand(step: DiagnosisStep, context: StepContext): string |
 
 const commands: Commands = {
   none: () => null,
-  renew: ({ slots, sans, renewal }, { tool }) => {
+  renew: ({ slots, sans, renewal, scope }, { tool }) => {
     if (renewal !== undefined) return renewalCommand(renewal, tool);
-    const names = slots.map((slot) => nameOf(slot, tool));
+    // With a cluster file, a name without its node selects the certificate on all nodes.
+    const isOfOneNode = scope === "worker" || (tool.isCluster && scope === undefined);
+    const names = isOfOneNode ? slots : slots.map((slot) => slot.slice(slot.indexOf("/") + 1));
     const added = names.flatMap((name) => sans.map((san) => addSan(name, san)));
-    return tool(["renew", ...names.map(shellQuote), ...added].join(" "));
+    const args = ["renew", ...names.map(shellQuote), ...added].join(" ");
+    if (scope === "worker" && !tool.isCluster) return remoteClusterCommands(args).join("; ");
+    return scope === "control-plane" ? onAllNodes(args, tool) : tool(args);
   },
   recreate: ({ renewal }, { tool }) => renewalCommand(renewal, tool),
   replace: ({ repair }, { tool, root }) => repairStepCommand(repair, root, tool),
@@ -184,11 +189,6 @@ function onAllNodes(args: string, tool: Tool): string {
 /** Prefers the node's admin kubeconfig: root often has no default kubeconfig, and another machine's may name another cluster. */
 function kubectl({ tool, root, admin }: StepContext): string {
   return admin === undefined ? kubectlForTool(tool) : kubectlAs({ path: belowRoot(root, admin) });
-}
-
-/** Keeps the node prefix with a cluster file, where a bare name would select the certificate on all nodes. */
-function nameOf(slot: string, tool: Tool): string {
-  return tool.isCluster ? slot : slot.slice(slot.indexOf("/") + 1);
 }
 
 /** Returns the `--add-san` option. Without a certificate name, it applies to the API server. */

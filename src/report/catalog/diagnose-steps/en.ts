@@ -30,11 +30,18 @@ const faultNotesEn: Readonly<Record<OtherFault, string>> = {
     "on the client's host: shows each interface's MTU. The pod network's MTU must leave room for encapsulation headers. If the MTU is correct, check proxies and the server's load",
 };
 
+const scopeNotes = {
+  shared: ". Every control-plane node needs the name: without a cluster file, repeat this on each one",
+  "control-plane": ". The command covers all control-plane nodes, because each one needs the name",
+  worker:
+    ". A worker has no CA key, so run this with a cluster file that lists the worker, for example on a control-plane node",
+};
+
 export const stepNotesEn: StepNotes = {
   none: () => "Nothing to do, based on what was read.",
-  renew: ({ slots, sans }) =>
+  renew: ({ slots, sans, scope }) =>
     sans.length > 0
-      ? `reissues the certificate with ${sans.join(", ")} added, after you confirm the plan`
+      ? `reissues the certificate with ${sans.join(", ")} added, after you confirm the plan${scope === undefined ? "" : scopeNotes[scope]}`
       : slots.length > 0
         ? "reissues the certificate after you confirm the plan"
         : "renews all expired or expiring certificates after you confirm the plan",

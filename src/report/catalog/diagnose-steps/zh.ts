@@ -24,11 +24,17 @@ const faultNotesZh: Readonly<Record<OtherFault, string>> = {
     "在客户端所在的机器上执行：查看各网卡的 MTU，Pod 网络的 MTU 须为封装留出余量；若无问题，请检查代理和服务器负载",
 };
 
+const scopeNotes = {
+  shared: "。每个控制平面节点都需要该名称：如果不使用集群文件，请在每个节点上重复执行",
+  "control-plane": "。每个控制平面节点都需要该名称，因此本命令会处理所有控制平面节点",
+  worker: "。工作节点没有 CA 私钥，请使用包含该节点的集群文件执行，例如在控制平面节点上执行",
+};
+
 export const stepNotesZh: StepNotes = {
   none: () => "从已读取的内容看，无需处理。",
-  renew: ({ slots, sans }) =>
+  renew: ({ slots, sans, scope }) =>
     sans.length > 0
-      ? `重新签发证书并加入 ${sans.join("、")}；确认计划后才执行`
+      ? `重新签发证书并加入 ${sans.join("、")}；确认计划后才执行${scope === undefined ? "" : scopeNotes[scope]}`
       : slots.length > 0
         ? "重新签发证书；确认计划后才执行"
         : "续期所有已过期或即将过期的证书；确认计划后才执行",

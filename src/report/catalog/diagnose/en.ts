@@ -46,6 +46,8 @@ const services: Readonly<Record<Service["kind"], (subject: string | null) => str
   webhook: (subject) => `the certificate of the webhook ${subject ?? ""}`,
   "aggregated-api": (subject) => `the certificate of the aggregated API ${subject ?? ""}`,
   oidc: (subject) => `the certificate of the identity provider ${subject ?? ""}`,
+  datastore: (subject) => `the certificate of the external database ${subject ?? "in --datastore-endpoint"}`,
+  download: (subject) => `the certificate of the manifest URL's server ${subject ?? ""}`,
   page: (subject) => `the certificate of the web page ${subject ?? ""}`,
   proxy: (subject) => `the certificate presented by a proxy ${subject ?? ""}`,
   service: (subject) => `the certificate of ${subject ?? "a service"}`,
@@ -67,7 +69,10 @@ const tokens: Readonly<Record<string, string>> = {
 const causes: Readonly<Record<CauseCode, (subject: string | null, view?: CauseView) => string>> = {
   "authority-expired": () =>
     "a CA has expired: all certificates that the CA signed are rejected, including new ones",
-  "certificate-expired": () => "a certificate has expired",
+  "certificate-expired": (subject) =>
+    subject === "kubeconfig-ca"
+      ? "the CA certificate in a kubeconfig has expired"
+      : "a certificate has expired",
   "certificate-not-yet-valid": () => "a certificate is not valid yet",
   "clock-wrong": (subject) =>
     subject === "ahead" ? "the clock may be far ahead" : "a clock is wrong or was set back",
@@ -205,7 +210,7 @@ const findingWords: Partial<Readonly<Record<FindingCode, string>>> = {
   "authority-renamed": "the CA has the same key as before but a different subject name",
   "authority-differs-between-nodes": "is not the CA that the other nodes use",
   "wrong-issuer": "not signed by the CA on this node",
-  "kubeconfig-authority-differs": "the kubeconfig trusts a CA other than the CA on this node",
+  "kubeconfig-authority-differs": "the kubeconfig has no valid certificate of the CA on this node",
   "kubeconfig-of-older-cluster": "the kubeconfig has this cluster's address, but another CA",
   "kubeconfig-of-component": "the current context uses the client certificate of a component",
   "kubeconfig-rejects-server": "the kubeconfig has no valid certificate of this cluster's CA",
@@ -239,6 +244,7 @@ const evidence: EvidenceMessages = {
     `the log line contains the expiry date ${formatDate(notAfter)}, which matches ${name}`,
   "same-names": ({ name, wanted }) =>
     `the log line lists the subject alternative names of ${name}, and ${wanted} is not among them`,
+  "name-missing": ({ name, wanted }) => `${name} on disk does not include ${wanted}`,
   "name-is-there": ({ name, wanted }) => `${name} on disk includes ${wanted}`,
   "all-well": ({ names, firstEnd }) =>
     `these certificates are valid and match their keys and CA: ${shortList(names)}${firstEnd === null ? "" : ` (earliest expiry ${formatDate(firstEnd)})`}`,

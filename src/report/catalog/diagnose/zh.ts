@@ -47,7 +47,7 @@ const findingWords: Partial<Readonly<Record<FindingCode, string>>> = {
   "authority-renamed": "CA 的私钥未变，但主体名称已变",
   "authority-differs-between-nodes": "与其他节点使用的 CA 不同",
   "wrong-issuer": "不是由本节点的 CA 签发",
-  "kubeconfig-authority-differs": "信任的 CA 与本节点不同",
+  "kubeconfig-authority-differs": "没有本节点 CA 的有效证书",
   "kubeconfig-of-older-cluster": "地址属于本集群，但 CA 不同",
   "kubeconfig-of-component": "当前上下文使用了组件的客户端证书",
   "kubeconfig-rejects-server": "没有本集群 CA 的有效证书",
@@ -73,6 +73,8 @@ const services: Readonly<Record<Service["kind"], string>> = {
   webhook: "webhook",
   "aggregated-api": "聚合 API",
   oidc: "身份提供方",
+  datastore: "外部数据库",
+  download: "清单 URL 所在服务器",
   page: "网页",
   proxy: "代理",
   service: "服务",
@@ -115,7 +117,8 @@ export const diagnoseZh: typeof diagnoseEn = {
   certainties: { confirmed: "确认", likely: "很可能", possible: "可能", rejected: "排除" },
   causes: {
     "authority-expired": () => "CA 已过期：它签发的所有证书都会被拒绝，包括新证书",
-    "certificate-expired": () => "证书已过期",
+    "certificate-expired": (subject) =>
+      subject === "kubeconfig-ca" ? "kubeconfig 中的 CA 证书已过期" : "证书已过期",
     "certificate-not-yet-valid": () => "证书尚未生效",
     "clock-wrong": (subject) => (subject === "ahead" ? "时钟可能偏快很多" : "时钟不准确，或曾被回拨"),
     "unknown-authority": () => "签发证书的 CA 不是对方信任的 CA",
@@ -226,6 +229,7 @@ export const diagnoseZh: typeof diagnoseEn = {
     "same-serial": ({ name, serialHex }) => `日志写明序列号 ${serialHex}，即 ${name}`,
     "same-date": ({ name, notAfter }) => `日志写明到期时间 ${formatDateIso(notAfter)}，即 ${name}`,
     "same-names": ({ name, wanted }) => `日志列出的是 ${name} 的主体备用名称，其中没有 ${wanted}`,
+    "name-missing": ({ name, wanted }) => `磁盘上的 ${name} 不包含 ${wanted}`,
     "name-is-there": ({ name, wanted }) => `磁盘上的 ${name} 已包含 ${wanted}`,
     "all-well": ({ names, firstEnd }) =>
       `在有效期内，私钥和 CA 均匹配：${shortList(names)}${firstEnd === null ? "" : `（最早 ${formatDateIso(firstEnd)} 到期）`}`,

@@ -30,6 +30,8 @@ const certificates: Readonly<Record<CertificatePresenter, string>> = {
   webhook: "the webhook's certificate",
   "aggregated-api": "the extension API server's certificate",
   oidc: "the identity provider's certificate",
+  datastore: "the external database's certificate",
+  download: "the certificate of the manifest URL's server",
   server: "the server's certificate",
   client: "the client's certificate",
   unknown: "a certificate",
@@ -65,6 +67,10 @@ const reissue: Readonly<Record<CertificatePresenter, string>> = {
   webhook: inSecret,
   "aggregated-api": inSecret,
   oidc: "The identity provider's administrator has to reissue the certificate. The cluster's certificates need no change.",
+  datastore:
+    "Reissue the certificate on the database server in --datastore-endpoint, and check its intermediate certificates and the CA in --datastore-cafile. The cluster's certificates need no change.",
+  download:
+    "The administrator of the URL's server has to reissue the certificate. The cluster's certificates need no change.",
   server: "Reissue the certificate, install it on the server, and reload the server.",
   client: "Reissue the certificate from the CA that the server trusts, then restart the client.",
   unknown:
@@ -91,6 +97,8 @@ const trust: Readonly<Record<CertificatePresenter, string>> = {
   webhook: "caBundle in the webhook's configuration",
   "aggregated-api": "caBundle in the APIService",
   oidc: "the API server's --oidc-ca-file",
+  datastore: "--datastore-cafile",
+  download: "the system trust store of kubectl's host (the package ca-certificates)",
   server: "the client's CA bundle",
   client: "the server's client CA file",
   unknown: "the CA bundle of the program that logged the error",
@@ -99,6 +107,8 @@ const trust: Readonly<Record<CertificatePresenter, string>> = {
 const otherIssuers: Partial<Readonly<Record<CertificatePresenter, string>>> = {
   "api-server":
     " If the cluster was reinstalled or its CA was rotated, update the kubeconfig with perennial kubeconfig refresh. If the issuer is not the cluster's CA, a load balancer or HTTPS proxy terminates TLS: use TCP passthrough or NO_PROXY.",
+  download:
+    " If an HTTPS proxy intercepts the download, add the proxy's CA. If kubectl get nodes fails with the same error, the cause is the kubeconfig instead.",
   server: " The server also has to send its intermediate certificates.",
   registry: " The registry also has to send its intermediate certificates.",
 };
@@ -160,6 +170,10 @@ export const explanationsEn: ExplanationMessages = {
   malformed: (e) => ({
     cause: `Go cannot use ${certificate(e)} or its CA: ${e.name ?? "it is malformed"}`,
     fix: `Newer Go versions are stricter, so this error can first appear after an upgrade. ${reissue[e.holder]}`,
+  }),
+  "invalid-san": (e) => ({
+    cause: `${certificate(e)} has a subject alternative name that the peer cannot parse${e.name === null ? "" : `: "${e.name}"`}`,
+    fix: `${e.name?.endsWith(".") === true ? "Remove the name's trailing dot" : "Correct or remove the name"} in the configuration of the tool that issued the certificate, and use that tool: perennial renew keeps all names. ${reissue[e.holder]}`,
   }),
   revoked: (e) => ({
     cause: `${certificate(e)} has been revoked`,

@@ -19,6 +19,8 @@ const certificates: Readonly<Record<CertificatePresenter, string>> = {
   webhook: "Webhook 的证书",
   "aggregated-api": "扩展 API 服务器的证书",
   oidc: "身份提供方的证书",
+  datastore: "外部数据库的证书",
+  download: "清单 URL 所在服务器的证书",
   server: "服务端的证书",
   client: "客户端的证书",
   unknown: "某个证书",
@@ -50,6 +52,9 @@ const reissue: Readonly<Record<CertificatePresenter, string>> = {
   webhook: inSecret,
   "aggregated-api": inSecret,
   oidc: "需要身份提供方的管理员重新签发。集群的证书无需更改。",
+  datastore:
+    "在 --datastore-endpoint 指定的数据库服务器上重新签发证书，并检查其中间证书和 --datastore-cafile 中的 CA。集群的证书无需更改。",
+  download: "需要该 URL 所在服务器的管理员重新签发。集群的证书无需更改。",
   server: "重新签发证书，安装到服务端，然后让服务端重新加载。",
   client: "用服务端信任的 CA 重新签发，然后重启该客户端。",
   unknown: "重新签发并重启提供该证书的程序。要确定是哪个程序，请连同前面的日志行再次执行 diagnose。",
@@ -74,6 +79,8 @@ const trust: Readonly<Record<CertificatePresenter, string>> = {
   webhook: "Webhook 配置的 caBundle",
   "aggregated-api": "APIService 的 caBundle",
   oidc: "API 服务器的 --oidc-ca-file",
+  datastore: "--datastore-cafile",
+  download: "kubectl 所在主机的系统信任库（ca-certificates 软件包）",
   server: "客户端的 CA 证书包",
   client: "服务端的客户端 CA 文件",
   unknown: "报错程序的 CA 证书包",
@@ -82,6 +89,8 @@ const trust: Readonly<Record<CertificatePresenter, string>> = {
 const otherIssuers: Partial<Readonly<Record<CertificatePresenter, string>>> = {
   "api-server":
     "如果集群重装过或轮换过 CA，请用 perennial kubeconfig refresh 更新 kubeconfig。如果签发者不是集群 CA，说明负载均衡器或 HTTPS 代理终止了 TLS：请改用 TCP 透传或设置 NO_PROXY。",
+  download:
+    "如果 HTTPS 代理拦截了下载，请添加该代理的 CA。如果 kubectl get nodes 也报同样的错误，则原因在 kubeconfig。",
   server: "服务端还必须发送中间证书。",
   registry: "镜像仓库还必须发送中间证书。",
 };
@@ -143,6 +152,10 @@ export const explanationsZh: ExplanationMessages = {
   malformed: (e) => ({
     cause: `Go 无法使用${certificate(e)}或其 CA：${e.name ?? "格式错误"}`,
     fix: `新版 Go 的检查更严格，因此问题可能在升级后出现。${reissue[e.holder]}`,
+  }),
+  "invalid-san": (e) => ({
+    cause: `${certificate(e)}包含对端无法解析的主体备用名称${e.name === null ? "" : `："${e.name}"`}`,
+    fix: `请在签发该证书的工具的配置中${e.name?.endsWith(".") === true ? "删除名称末尾的点" : "更正或删除该名称"}，并使用该工具签发：perennial renew 会保留所有名称。${reissue[e.holder]}`,
   }),
   revoked: (e) => ({ cause: `${certificate(e)}已被吊销`, fix: `请生成新的私钥。${reissue[e.holder]}` }),
   "no-system-roots": () => ({

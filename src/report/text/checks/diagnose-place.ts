@@ -2,6 +2,7 @@
 import type { DiagnoseResult, DiagnosisStep } from "../../../core/model/checks/diagnosis.ts";
 import type { RunOn } from "../../catalog/action.ts";
 import { flags } from "../../flags.ts";
+import { toolCommand } from "../../tool-command.ts";
 
 /** Steps whose command is Perennial itself with the current options. They run on this machine even with a cluster file. */
 const toolSteps: ReadonlySet<DiagnosisStep["code"]> = new Set([
@@ -46,6 +47,7 @@ export function locateStep(
     step.code === "other-host" ||
     (step.code === "change-address" && step.unread === "control-plane") ||
     step.code === "check-there" ||
+    (step.code === "renew" && step.scope === "worker" && !toolCommand(targetArgs).isCluster) ||
     step.code === "add-name-there" ||
     (step.code === "discovery-file" && node === null)
   )
