@@ -44,6 +44,9 @@ const formerViolations = [
   "kubeasz-ha: rebuilt@w1/node",
   "kubeasz-ha: missed-ca-renewal@w1/ca",
   "kubeadm-other-directory: issued-in-the-future@node",
+  "kubeadm-two-workers: missed-ca-renewal@w2/ca, pair-missing@m1/etcd-server, ca-key-missing@m1/ca",
+  "kubeadm-two-workers: missed-ca-renewal@w2/ca, ca-key-missing@m1/ca",
+  "kubeadm-two-workers: cluster-ca-expired@ca, pair-missing@m1/etcd-server, ca-key-missing@m1/ca",
 ];
 
 async function expectNoViolation(chosen: Case, usesOpenssl: boolean): Promise<Outcome> {

@@ -205,8 +205,9 @@ it("renews the admin kubeconfig that kubeasz installs on a worker, but no other 
       node === "w1" ? `${path} ${verdict}` : [],
     );
 
-  await runCli(["renew", "--yes", ...target]);
+  const { out } = await runCli(["renew", "--yes", ...target]);
 
+  expect(out).not.toMatch(/no process was found.*\.kube/);
   expect(await onWorker()).toEqual([`${ofRoot} works`, `${ofDev} fails`]);
   await follow((await query("check", ...target)).nextStep.actions[0]!.command!);
   expect(await onWorker()).toEqual([`${ofRoot} works`, `${ofDev} works`]);

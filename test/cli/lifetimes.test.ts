@@ -78,6 +78,22 @@ describe("the lifetime of a new certificate", () => {
     expect(await renew("--add-san", "etcd-server=192.0.2.99")).toBe(500);
   });
 
+  it("does not end earlier because a SAN is added, unless the operator has set a lifetime", async () => {
+    const root = await nodeWithLifetime(2000);
+    const expiry = () => certificateIn(pki(root, "apiserver.crt")).notAfter;
+    const before = expiry();
+
+    const { code, out } = await run("renew", "--add-san", "a.example.com", "--yes", "--root", root);
+
+    expect(code).toBe(0);
+    expect(out).not.toMatch(/Lifetime:|expire earlier/);
+    expect(Math.floor((expiry() - before) / day)).toBe(0);
+    const cluster = ["-f", clusterFile(root, "500d"), "--state-dir", freshFolder()];
+    expect(await renewedDays(root, ...cluster, "--add-san", "b.example.com")).toBe(500);
+    expect(await renewedDays(root, "--root", root, "--add-san", "c.example.com", "--validity", "90d")).toBe(90);
+    expect(await renewedDays(root, "--root", root, "--add-san", "d.example.com")).toBe(365);
+  });
+
   it("follows the cluster file before kubeadm's configuration", async () => {
     const root = await nodeWithLifetime(730);
     configure(root);

@@ -142,6 +142,7 @@ describe("the advice when a renewal would be refused", () => {
     "kubelet-bootstraps": { code: "kubelet-bootstraps", path: "/x", unit: "kubelet", isKubeadm: false },
     "authority-not-usable": { code: "authority-not-usable", authority: "ca" },
     "authority-recreatable": { code: "authority-recreatable", authority: "front-proxy-ca" },
+    "node-not-joined": { code: "node-not-joined", node: "m1" },
     "not-read": { code: "not-read" },
     "key-encrypted": { code: "key-encrypted" },
   };

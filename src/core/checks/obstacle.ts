@@ -38,6 +38,8 @@ function obstacleOf(facts: Facts, slot: SlotFacts): Obstacle | null {
     const { owner } = facts.inventory.nodes.find(({ node }) => node === slot.slot.node) ?? {};
     if (owner !== undefined)
       return { code: "owned", owner: { ...owner, ways: chooseProcedures(facts, slot, owner) } };
+    const ofKubelet = unconfiguredKubeletObstacle(facts, slot);
+    if (ofKubelet !== null) return ofKubelet;
     const { source, field } = slot.slot.origin;
     return {
       code: "observed",
@@ -116,6 +118,27 @@ function missingKubeletObstacle({ inventory }: Facts, { slot }: SlotFacts, autho
   const stored = holder.form === "kubeconfig" ? holder.file : (namedBy?.file ?? holder.certificate);
   const { kubeconfig, unit } = installation.kubelet;
   return { ...elsewhere, withoutKubeadm: { path: kubeconfig ?? stored.path, unit } };
+}
+
+/**
+ * Returns how a kubelet gets its missing files if they are only monitored. That is the case on an etcd host, which counts as a
+ * Kubernetes node only if it has the kubelet's kubeconfig.
+ */
+function unconfiguredKubeletObstacle(facts: Facts, stored: SlotFacts): Obstacle | null {
+  if (stored.certificate.state !== "missing") return null;
+  const { node } = stored.slot;
+  const { installation, processes = [] } = facts.inventory.nodes.find((one) => one.node === node) ?? {};
+  if (installation?.isKubeadm !== true) return null;
+  const missing = processes
+    .flatMap(({ component, files }) => (component === "kubelet" ? files : []))
+    .filter(({ path }) => {
+      const found = facts.slots.get(`${node}${path}`);
+      return found?.certificate.state === "missing" && found.objects.length === 0;
+    });
+  const kubeconfig = missing.find(({ path }) => path === installation.kubelet.kubeconfig);
+  const ca = missing.find(({ role }) => role === "authority");
+  if (kubeconfig === undefined || ![kubeconfig.path, ca?.path].includes(stored.certificate.address.path)) return null;
+  return ca === undefined ? missingKubeletObstacle(facts, stored, "ca") : { code: "node-not-joined", node };
 }
 
 function keyObstacle({ key }: SlotFacts): Obstacle | null {

@@ -55,3 +55,5 @@ export function discoveryFileCommand(kubectl: string): string {
     `${config} set-context --current --user join`,
   ].join(" && ");
 }
+
+export const printJoinCommand = "kubeadm token create --print-join-command";

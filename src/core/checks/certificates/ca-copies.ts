@@ -70,6 +70,17 @@ export function checkCaCopies(facts: Facts, withinMs: number): readonly AnyFindi
     });
 }
 
+/** Checks whether `other` is a certificate of the same root CA that expires later. */
+export function isRenewalOf(other: Certificate, old: Certificate): boolean {
+  return (
+    other.notAfter > old.notAfter &&
+    equalBytes(other.subjectDer, old.subjectDer) &&
+    rootCaIdentity(old) !== null &&
+    rootCaIdentity(other) === rootCaIdentity(old) &&
+    isSignedBy(other, old)
+  );
+}
+
 interface OutdatedCopy {
   readonly file: IntactFile;
   readonly bundle: FoundBundle;
@@ -80,13 +91,7 @@ interface OutdatedCopy {
 function listOutdated(facts: Facts, file: IntactFile, bundle: FoundBundle): readonly OutdatedCopy[] {
   return bundle.certificates.flatMap((old) => {
     const supersedes = (other: Certificate | null): boolean =>
-      other !== null &&
-      other.notAfter > old.notAfter &&
-      equalBytes(other.subjectDer, old.subjectDer) &&
-      rootCaIdentity(old) !== null &&
-      rootCaIdentity(other) === rootCaIdentity(old) &&
-      !isExpired(other, facts.at) &&
-      isSignedBy(other, old);
+      other !== null && !isExpired(other, facts.at) && isRenewalOf(other, old);
     // Clients try every certificate of a bundle.
     if (bundle.certificates.some(supersedes)) return [];
     const newer = [...facts.authorities.values()].filter(({ signing }) => supersedes(signing));

@@ -3,6 +3,7 @@ import { tryParseEndpoint } from "../../formats/hosts.ts";
 import { distinctBy } from "../../model/distinct.ts";
 import { memoize } from "../../model/memoize.ts";
 import { isIssued } from "../../model/pki/inventory.ts";
+import { isInHome } from "../../model/pki/kubeconfig-file.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { isAuthority } from "../../pki/verify.ts";
@@ -42,10 +43,13 @@ export function isSignedByCluster(facts: Facts, { certificate }: SlotFacts): boo
   );
 }
 
-/** Returns the certificates of the cluster CA. A read-only distribution does not name its CAs, so all of them count. */
+/**
+ * Returns the certificates of the cluster CA. A read-only distribution does not name its CAs, so all of them count, except those
+ * in users' kubeconfigs: k3s appends the CA to a client certificate.
+ */
 export const listClusterCas = memoize(({ authorities, slots, inventory }: Facts): readonly Certificate[] => {
   const files = inventory.nodes.some(({ owner }) => owner !== undefined)
-    ? [...authorities.values(), ...slots.values()]
+    ? [...authorities.values(), ...slots.values()].filter(({ slot }) => !isInHome(slot.name))
     : [...authorities.values()].filter(({ slot }) => slot.name === "ca");
   const all = files.flatMap(({ certificate }) =>
     certificate.state === "present" ? certificate.value.certificates : [],
@@ -61,6 +65,6 @@ export function hasOwnServer(facts: Facts, { cluster }: KubeconfigEntry): boolea
 
 const listServers = memoize(({ slots }: Facts) =>
   [...slots.values()].flatMap(({ slot, cluster }) =>
-    isIssued(slot) && slot.isAdopted !== true ? (tryParseEndpoint(cluster?.server ?? "") ?? []) : [],
+    (isIssued(slot) && slot.isAdopted !== true) || slot.isOwnerAdmin ? (tryParseEndpoint(cluster?.server ?? "") ?? []) : [],
   ),
 );

@@ -30,6 +30,8 @@ export interface WrongKubeconfig {
   readonly isUnprivileged?: true;
   /** Set if writing to the file would also change another path. */
   readonly isLinked?: true;
+  /** Set on a read-only distribution, for which `kubeconfig refresh` and `kubeconfig issue` do not sign. */
+  readonly isReadOnly?: true;
 }
 
 declare module "../../model/checks/finding.ts" {
@@ -147,6 +149,7 @@ function describeWrongFile(
 ): WrongKubeconfig {
   const admin = [`${file.node}/admin.conf`, `${file.node}/super-admin.conf`]
     .flatMap((id) => slots.get(id) ?? [])
+    .concat([...slots.values()].filter(({ slot }) => slot.isOwnerAdmin && slot.node === file.node))
     .find(({ certificate }) => certificate.state === "present");
   const isAdmin = file.path.startsWith("/root/") || (admin !== undefined && findUserName(admin) === user);
   const isLinked =
@@ -157,6 +160,7 @@ function describeWrongFile(
     isAlone,
     ...(!isAdmin && { isUnprivileged: true }),
     ...(isLinked && { isLinked }),
+    ...(admin?.slot.isOwnerAdmin && { isReadOnly: true }),
   };
 }
 

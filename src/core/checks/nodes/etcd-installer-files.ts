@@ -3,6 +3,7 @@
 import type { CertificateSlot } from "../../model/pki/inventory.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
+import { isSignedBy } from "../../pki/verify.ts";
 import { hasMatchingKey } from "../certificates/issuer-checks.ts";
 import { type Facts, namedAuthority, type SlotFacts } from "../facts.ts";
 
@@ -37,6 +38,22 @@ export function relateInstallerFiles(facts: Facts): Facts {
     ],
   }));
   return { ...facts, inventory: { ...facts.inventory, nodes }, slots };
+}
+
+/**
+ * Returns another node's copy of a lost certificate, with its key. The file's name shows whose certificate it is, which the same
+ * path alone would not. Of several copies, the one that expires last is returned.
+ */
+export function findInstallerCopy(facts: Facts, lost: SlotFacts): SlotFacts | undefined {
+  const path = certificatePath(lost.slot);
+  const owner = parseInstallerPath(path)?.node;
+  const ca = namedAuthority(facts, lost.slot)?.signing;
+  if (owner === undefined || ca == null || (owner !== lost.slot.node && !canSignFor(facts, lost))) return undefined;
+  return [...facts.slots.values(), ...(facts.filesOfOtherNodes ?? [])]
+    .filter(({ slot }) => certificatePath(slot) === path)
+    .flatMap((copy) => (copy.certificate.state === "present" ? { copy, leaf: copy.certificate.value.leaf } : []))
+    .filter(({ copy, leaf }) => isSignedBy(leaf, ca) && hasMatchingKey(leaf, copy.key))
+    .toSorted((a, b) => b.leaf.notAfter - a.leaf.notAfter)[0]?.copy;
 }
 
 function asShared(facts: Facts, one: SlotFacts, used: readonly SlotFacts[]): SlotFacts | null {

@@ -44,6 +44,8 @@ export type Obstacle =
     }
   /** The kubelet creates the file through TLS bootstrapping, once its token is accepted. */
   | ({ readonly code: "kubelet-bootstraps" } & KubeletBootstrap)
+  /** The kubelet has neither its kubeconfig nor the cluster's CA. */
+  | { readonly code: "node-not-joined"; readonly node: string }
   | { readonly code: "authority-not-usable"; readonly authority: string }
   /** The CA can be recreated or restored on request. This applies to the front-proxy CA. */
   | { readonly code: "authority-recreatable"; readonly authority: string }

@@ -118,6 +118,8 @@ export interface CertificateSlot {
   readonly foundKey?: "none" | "unusable";
   /** Set if an installer keeps this copy identical to the original, whichever CA has signed it. */
   readonly isInstallerCopy?: true;
+  /** Set for the admin kubeconfig that a read-only distribution writes on this node. */
+  readonly isOwnerAdmin?: true;
   /** The node that has `authority`, if the slot's own node does not. */
   readonly authorityNode?: NodeName;
   /** Set if the certificate is self-signed, and is therefore renewed without a CA. */

@@ -32,7 +32,7 @@ import { authorityFields } from "../recreate/recreate.ts";
 import { namesToAdd, toPkiCorrection, withCorrection } from "../renew/corrections.ts";
 import { findIssuingSlot } from "../renew/shared-leaves.ts";
 import type { PlannedWrite } from "./planned-write.ts";
-import { keepsKey, chooseValiditySeconds } from "./preserved-properties.ts";
+import { keepsKey, chooseSuccessorSeconds } from "./preserved-properties.ts";
 import { buildSlotTemplate } from "./slot-template.ts";
 import { isAuthorityStep } from "./steps.ts";
 
@@ -218,7 +218,7 @@ function issueStep(facts: Facts, slot: SlotFacts, request: RenewRequest): IssueS
     template: buildSlotTemplate(slot),
     old: { serialHex: leaf.serialHex, notBefore: leaf.notBefore, notAfter: leaf.notAfter },
     key: isKept ? { mode: "keep", algorithm } : { mode: "generate", algorithm },
-    validitySeconds: chooseValiditySeconds(slot, request),
+    validitySeconds: chooseSuccessorSeconds(facts, slot, request),
     addSans: namesToAdd(facts, slot, request),
     ...(correction === undefined ? {} : { correction }),
   };

@@ -3,6 +3,7 @@
 import { isKubeletServer } from "../../checks/certificates/kubelet-serving.ts";
 import type { Facts, SlotFacts } from "../../checks/facts.ts";
 import type { RestartDecision } from "../../model/cluster/live.ts";
+import { isDefaultKubeconfig, findKubeconfigFile } from "../../model/pki/kubeconfig-file.ts";
 import { findStoreOfAnchor } from "../../model/pki/trust-stores.ts";
 import type { Notice } from "../../model/plan/notice.ts";
 import type { PlannedWrite } from "./planned-write.ts";
@@ -76,6 +77,8 @@ export function unknownReaderNotices(facts: Facts, changed: readonly SlotFacts[]
   const describesWorkers = facts.profile?.processes === "units";
   const slots = changed
     .map(({ slot }) => slot)
+    // kubectl reads this file for every command.
+    .filter((slot) => !isDefaultKubeconfig(findKubeconfigFile(slot)?.path ?? ""))
     .filter(
       ({ id, holder, isAdopted }) =>
         (holder.form === "pem" || isAdopted) && !read.has(id) && !originals.has(id),

@@ -1,7 +1,9 @@
 // Decides what happens to leaf certificates whose files are missing or damaged: a renewal recreates them, or the operator has to
 // restore them. Pure.
+import { hasMatchingKey } from "../../checks/certificates/issuer-checks.ts";
 import { isDirectory } from "../../checks/certificates/truncated-certificate.ts";
 import type { Facts, SlotFacts } from "../../checks/facts.ts";
+import { findInstallerCopy } from "../../checks/nodes/etcd-installer-files.ts";
 import { isWorkersOnly } from "../../checks/obstacle.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { FileRepair, NodeFile } from "../../model/checks/next-step.ts";
@@ -11,7 +13,7 @@ import type { Refusal } from "../../model/plan/refusal.ts";
 import { type Planner, renewalOfDue } from "./trial-renewal.ts";
 
 export interface DamagedLeaves {
-  /** The files that must be removed before a renewal can recreate them. */
+  /** The files that must be removed before a renewal can recreate them, or copied from another node. */
   readonly repairs: readonly FileRepair[];
   /** The files that no renewal recreates, because the certificate's identity is unknown or its CA is external. */
   readonly lost: readonly NodeFile[];
@@ -40,12 +42,36 @@ export function classifyDamagedLeaves(
   const keyOf = ({ file }: { readonly file: NodeFile }): string => `${file.node}:${file.path}`;
   const recreated = new Set(damaged.filter(({ slot }) => !unknown.has(slot)).map(keyOf));
   const files = distinctBy(damaged, keyOf);
+  const removals = files.flatMap((one) =>
+    one.state !== "missing" && recreated.has(keyOf(one)) ? { code: one.state, file: one.file } : [],
+  );
+  const others = files
+    .filter((one) => !recreated.has(keyOf(one)))
+    .map(({ slot, file }) => ({ file, copies: copyFromOtherNode(facts, slot, file) }));
   return {
-    repairs: files.flatMap((one) =>
-      one.state !== "missing" && recreated.has(keyOf(one)) ? { code: one.state, file: one.file } : [],
-    ),
-    lost: files.flatMap((one) => (recreated.has(keyOf(one)) ? [] : one.file)),
+    repairs: [...removals, ...others.flatMap(({ copies }) => copies)],
+    lost: others.flatMap(({ file, copies }) => (copies.length === 0 ? file : [])),
   };
+}
+
+/** Returns the repairs that restore a certificate, and its key if necessary. Empty if no other node has them. */
+function copyFromOtherNode(facts: Facts, id: string, file: NodeFile): readonly FileRepair[] {
+  const lost = facts.slots.get(id);
+  const source = lost && findInstallerCopy(facts, lost);
+  if (!lost || source?.certificate.state !== "present" || source.key.state !== "present") return [];
+  const { holder } = lost.slot;
+  if (holder.form !== "pem" || holder.key === null || holder.key.path === file.path) return [];
+  const { node, path } = source.key.value.address;
+  const certificate: FileRepair = {
+    code: "copy",
+    file,
+    from: { node, path: file.path },
+    isPrivate: path === file.path,
+    exists: lost.certificate.state !== "missing",
+  };
+  if (hasMatchingKey(source.certificate.value.leaf, lost.key)) return [certificate];
+  const key = { file: { ...file, path: holder.key.path }, from: { node, path } };
+  return [{ code: "copy", ...key, isPrivate: true, exists: lost.key.state !== "missing" }, certificate];
 }
 
 /** Returns the missing certificates that a refusal gives up on. A CSR needs the old certificate as its template. */

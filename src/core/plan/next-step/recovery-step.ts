@@ -10,6 +10,7 @@ import { repairSharedFiles, replacedAuthorities } from "../renew/shared-file-rep
 import { repairAnchors } from "./anchor-repairs.ts";
 import { listLostForRestarts } from "./damage-steps.ts";
 import { classifyDamagedLeaves } from "./damaged-leaves.ts";
+import { copyRenewedAuthorities } from "./missed-ca-renewal.ts";
 import {
   candidates,
   copiesStep,
@@ -30,7 +31,9 @@ export function recoveryStep(situation: SituationWithFacts): NextStep {
   const onNodes = findings.filter(({ address }) => address.kind !== "object");
   const shared = repairSharedFiles(facts, onNodes);
   const leaves = classifyDamagedLeaves(facts, onNodes, situation.plan);
-  const repairs = [...shared.filter((one) => one.code !== "lost"), ...leaves.repairs];
+  // Until the damaged CAs are repaired, it is unknown which copy is right and whether a node has the key.
+  const outdated = shared.length === 0 ? copyRenewedAuthorities(facts, onNodes) : [];
+  const repairs = [...shared.filter((one) => one.code !== "lost"), ...outdated, ...leaves.repairs];
   // The manifests name the files. Without one, a file may only seem to be missing from its default path.
   const unparsed = resolve(findings.find(({ code }) => code === "manifest-broken"));
   if (repairs.length > 0) return unparsed ?? repairStep(repairs, situation);

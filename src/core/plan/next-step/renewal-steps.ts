@@ -23,7 +23,10 @@ type RenewStep = Extract<NextStep, { readonly code: "renew" }>;
 /** Returns the first renewal that the planner accepts and that changes something, else its refusals, or null if no renewal helps. */
 export function renewalStep(situation: SituationWithFacts): NextStep | null {
   const { findings, plan } = situation;
-  const hasExternal = externalAuthorities(findings).length > 0;
+  const external = externalAuthorities(findings);
+  const hasExternal = external.length > 0;
+  // `csr install` rejects a certificate whose CA has expired on its node.
+  const canInstall = !findings.some(({ code, name }) => code === "authority-expired" && external.includes(name));
   // The planner is not told about running processes here. It restarts those that hold old certificates even if no file changes.
   const needsRestart = findings.some(holdsOldCertificate);
   let refused: NextStep | null = null;
@@ -37,7 +40,7 @@ export function renewalStep(situation: SituationWithFacts): NextStep | null {
         code: "renew",
         ...renewal,
         ...peersFor(renewal, situation.peers, hasExternal),
-        ...(hasExternal && { thenRequestsSigning: true }),
+        ...(hasExternal && canInstall && { thenRequestsSigning: true }),
       };
   }
   return refused;

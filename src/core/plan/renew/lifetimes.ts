@@ -3,7 +3,7 @@ import { findSigningAuthority, type Facts, plannedExpiry, type SlotFacts } from 
 import { daySeconds } from "../../model/duration.ts";
 import type { Notice } from "../../model/plan/notice.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
-import { chooseValiditySeconds } from "../common/preserved-properties.ts";
+import { chooseSuccessorSeconds, chooseValiditySeconds } from "../common/preserved-properties.ts";
 
 type LifetimeChange = Extract<Notice, { readonly code: "lifetime-changes" }>;
 
@@ -23,7 +23,8 @@ export function lifetimeNotices(
   for (const slot of renewed) {
     const newSeconds = chooseValiditySeconds(slot, request);
     const old = findOldLifetime(facts, slot);
-    if (old === null) continue;
+    const keepsExpiry = chooseSuccessorSeconds(facts, slot, request) > newSeconds;
+    if (old === null || keepsExpiry) continue;
     const difference = old.seconds - newSeconds;
     if ((old.isLowerBound ? difference : Math.abs(difference)) <= toleranceSeconds) continue;
     const oldSeconds = Math.max(1, Math.round(old.seconds / daySeconds)) * daySeconds;

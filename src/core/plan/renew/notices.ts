@@ -18,7 +18,7 @@ import type { RenewRequest } from "../../model/plan/plan.ts";
 import { type Permissions, keyMode, octal } from "../../model/run/file-record.ts";
 import { findVolatileDirectory } from "../../model/volatile-directory.ts";
 import { signingBundle } from "../ca/signing-bundle.ts";
-import { keepsKey, chooseValiditySeconds } from "../common/preserved-properties.ts";
+import { keepsKey, chooseSuccessorSeconds } from "../common/preserved-properties.ts";
 import { describeSecret } from "../common/secret-copies.ts";
 import { withCorrection } from "./corrections.ts";
 import { lifetimeNotices } from "./lifetimes.ts";
@@ -119,7 +119,7 @@ function reportEarlierExpiry(
     if (slot.certificate.state !== "present") return [];
     const { notAfter } = slot.certificate.value.leaf;
     const cap = plannedExpiry(findSigningAuthority(facts, slot.slot)) ?? Infinity;
-    const newNotAfter = Math.min(facts.at + chooseValiditySeconds(slot, request) * 1000, cap);
+    const newNotAfter = Math.min(facts.at + chooseSuccessorSeconds(facts, slot, request) * 1000, cap);
     return newNotAfter < notAfter && notAfter > facts.at ? [{ id: slot.slot.id, notAfter, newNotAfter }] : [];
   });
   if (expiringEarlier.length === 0) return [];
@@ -138,7 +138,7 @@ function caps(facts: Facts, { renewed, request, isSigned = false }: Changed): re
   return renewed.flatMap((slot): readonly Notice[] => {
     const authority = findSigningAuthority(facts, slot.slot);
     const cap = plannedExpiry(authority);
-    if (!authority || cap === undefined || facts.at + chooseValiditySeconds(slot, request) * 1000 <= cap)
+    if (!authority || cap === undefined || facts.at + chooseSuccessorSeconds(facts, slot, request) * 1000 <= cap)
       return [];
     return [{ code: "validity-capped", slot: slot.slot.id, authority: authority.slot.name, notAfter: cap }];
   });

@@ -1,6 +1,7 @@
 // Finds the cluster's kubeconfigs in home directories, for distributions whose certificates Perennial checks but does not renew.
 import { chainsToAnchor } from "../../../core/checks/certificates/issuer-checks.ts";
 import { certificatesIn } from "../../../core/checks/observe.ts";
+import type { Kubeconfig } from "../../../core/formats/kubeconfig.ts";
 import type { OwnerProcedure } from "../../../core/model/cluster/owner.ts";
 import type { CertificateSlot } from "../../../core/model/pki/inventory.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
@@ -19,7 +20,10 @@ export interface AdminKubeconfig {
   readonly isOnServer: boolean;
 }
 
-/** Finds the kubeconfigs in home directories whose client certificate was signed by a CA in `stored`. */
+/**
+ * Finds the kubeconfigs in home directories whose client certificate was signed by a CA in `stored`, and those that a previous
+ * installation has left.
+ */
 export async function homeCopies(
   discovery: DiscoveryContext,
   stored: readonly CertificateSlot[],
@@ -30,6 +34,8 @@ export async function homeCopies(
     if (holder.form === "pem")
       anchors.push(...(await readCertificateFile(discovery.view, holder.certificate.path)));
   const [admin] = original === undefined ? [] : (await chainsByUser(discovery, original)).values();
+  const isAdminCurrent = !isOnServer && admin?.[0] !== undefined && chainsToAnchor(admin[0], admin.slice(1), anchors);
+  const [current] = original !== undefined && isAdminCurrent ? await readClusters(discovery, original) : [];
   const slots: CertificateSlot[] = [];
   for (const pattern of homeKubeconfigs)
     for (const path of await expandPattern(discovery, pattern)) {
@@ -37,7 +43,12 @@ export async function homeCopies(
       for (const slot of await readKubeconfigUserSlots(discovery, path, { kind: "scan", source: path })) {
         const [leaf, ...others] =
           slot.holder.form === "kubeconfig" ? (chains.get(slot.holder.user) ?? []) : [];
-        if (leaf === undefined || !chainsToAnchor(leaf, others, anchors)) continue;
+        if (leaf === undefined) continue;
+        if (!chainsToAnchor(leaf, others, anchors)) {
+          if (current && (await expectsOtherCa(discovery, slot, current)))
+            slots.push({ ...slot, optional: true, ownerProcedures: [] });
+          continue;
+        }
         // Suggest overwriting the file only if it is a copy of the admin kubeconfig. Any other file would lose its other users or
         // gain admin rights.
         const isCopy =
@@ -49,6 +60,21 @@ export async function homeCopies(
       }
     }
   return slots;
+}
+
+async function readClusters(discovery: DiscoveryContext, path: string): Promise<Kubeconfig["clusters"]> {
+  return (await readKubeconfig(discovery, path, "told by its slot"))?.clusters ?? [];
+}
+
+/** Checks whether a kubeconfig's user connects to the server of `current`, but embeds another CA. */
+async function expectsOtherCa(
+  discovery: DiscoveryContext,
+  { holder }: CertificateSlot,
+  { server, authority }: Kubeconfig["clusters"][number],
+): Promise<boolean> {
+  if (holder.form !== "kubeconfig" || authority.form !== "embedded") return false;
+  const own = (await readClusters(discovery, holder.file.path)).find(({ name }) => name === holder.cluster);
+  return own?.authority.form === "embedded" && own.server === server && !equalBytes(own.authority.pem, authority.pem);
 }
 
 /** Maps each user of a kubeconfig to its certificate chain, which is empty if it is not embedded. */

@@ -52,7 +52,8 @@ export async function discoverOwned(view: NodeView, baseProfile: OwnedProfile): 
   });
   const taken = new Set(seen.map(getSlotPath));
   const slots = [...seen, ...(await namedSlots(discovery, processes, taken))];
-  const copies = await homeCopies(discovery, slots, locateAdminKubeconfig(profile, isAgent));
+  const admin = locateAdminKubeconfig(profile, isAgent);
+  const copies = await homeCopies(discovery, slots, admin);
   slots.push(...copies.filter((copy) => !slots.some(({ id }) => id === copy.id)));
   const { certificates, search } = await searchOwnedNode(discovery, slots);
   slots.push(...certificates);
@@ -62,7 +63,7 @@ export async function discoverOwned(view: NodeView, baseProfile: OwnedProfile): 
     authorities: [],
     certificates: await withManualSigning(
       discovery,
-      slots.map((slot) => withException(slot, profile, isAgent)),
+      slots.map((slot) => withException(markAdmin(slot, admin), profile, isAgent)),
     ),
     keyPairs: [],
     consumers: [],
@@ -106,6 +107,10 @@ function locateAdminKubeconfig(
 ): AdminKubeconfig {
   const hasProcedures = exceptions.some(({ paths }) => paths.some((path) => path === kubeconfig));
   return { original: kubeconfig, isOnServer: isAgent && !hasProcedures };
+}
+
+function markAdmin(slot: CertificateSlot, { original, isOnServer }: AdminKubeconfig): CertificateSlot {
+  return !isOnServer && pathOf(slot) === original ? { ...slot, isOwnerAdmin: true } : slot;
 }
 
 function withException(slot: CertificateSlot, profile: OwnedProfile, isAgent: boolean): CertificateSlot {

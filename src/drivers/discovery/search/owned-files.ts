@@ -2,6 +2,7 @@
 import { chainsToAnchor } from "../../../core/checks/certificates/issuer-checks.ts";
 import { addressAt } from "../../../core/model/address.ts";
 import type { CertificateSlot, NodeInventory } from "../../../core/model/pki/inventory.ts";
+import { isInHome } from "../../../core/model/pki/kubeconfig-file.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
 import { equalBytes } from "../../../core/pki/der.ts";
 import { isAuthority } from "../../../core/pki/verify.ts";
@@ -21,7 +22,8 @@ export async function searchOwnedNode(
   const { paths, keys, gaps } = await searchNode(view);
   const used = await describeLeaves(view, known);
   const current = used.flatMap(({ chain }) => chain);
-  const anchors = current.filter(isAuthority);
+  // A user's kubeconfig may have the CA of a previous cluster in its chain.
+  const anchors = used.flatMap(({ path, chain }) => (isInHome(path) ? [] : chain)).filter(isAuthority);
   // The distribution may update an identical copy too. Otherwise that copy is reported once the original has been renewed.
   const isCurrent = ({ der }: Certificate): boolean => current.some((one) => equalBytes(one.der, der));
   const leaves = await readLeaves(

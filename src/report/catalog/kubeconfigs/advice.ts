@@ -24,7 +24,9 @@ function adviseWrongKubeconfig({
   isAlone,
   isUnprivileged,
   isLinked,
+  isReadOnly,
 }: WrongKubeconfig): readonly Action[] {
+  if (isReadOnly && isUnprivileged) return [note("reissue-user-credentials", { path })];
   if (original === "" || isUnprivileged) return [note("issue-user-kubeconfig", { path })];
   if (isAlone) return [shell("overwrite-kubeconfig", replaceKubeconfigCommand(original, path, isLinked))];
   const admin = shellQuote(original);
@@ -52,7 +54,7 @@ export const kubeconfigsAdvice = {
           ),
     ],
     "kubeconfig-of-older-cluster": ({ params }) => [
-      ...when(!params.isAlone && params.isUnprivileged !== true, note("refresh-context")),
+      ...when(!params.isAlone && params.isUnprivileged !== true && params.isReadOnly !== true, note("refresh-context")),
       ...adviseWrongKubeconfig(params),
     ],
     "kubeconfig-of-component": ({ params }) => adviseWrongKubeconfig(params),

@@ -46,6 +46,8 @@ export const kubeconfigsWords = {
           "if the file's owner administers this cluster, replace the file with the admin kubeconfig",
         "refresh-context":
           "to update only this cluster's entry, use Perennial's kubeconfig refresh command with --context",
+        "reissue-user-credentials": (p: Texts<"path">) =>
+          `if the owner of ${p.path} needs access, create new credentials for that person in the same way as the old ones. Otherwise, remove the entry`,
         "issue-user-kubeconfig": (p: Texts<"path">) =>
           `if the owner of ${p.path} needs access, create credentials for that person on a control-plane node, with Perennial's kubeconfig issue command. Otherwise, remove the entry`,
         "export-kubeconfig":

@@ -38,6 +38,8 @@ export const kubeconfigsWords: Translation<typeof englishWords> = {
         "overwrite-kubeconfig": "如果文件的所有者是本集群的管理员，请用管理员 kubeconfig 替换该文件",
         "refresh-context":
           "如果只想更新本集群的条目，请使用 Perennial 的 kubeconfig refresh 命令并加上 --context",
+        "reissue-user-credentials": (p) =>
+          `如果 ${p.path} 的所有者需要访问集群，请按原来的方式为其创建新凭据；否则删除该条目`,
         "issue-user-kubeconfig": (p) =>
           `如果 ${p.path} 的所有者需要访问集群，请在控制平面节点上用 Perennial 的 kubeconfig issue 命令为其签发凭据；否则请删除该条目`,
         "export-kubeconfig": "该 kubeconfig 中还有其他条目，请勿覆盖；如需改用当前集群的 kubeconfig",

@@ -1,4 +1,5 @@
 // Builds the commands of the next step.
+import { parseInstallerPath } from "../../../core/checks/nodes/etcd-installer-files.ts";
 import type { AnyFinding } from "../../../core/model/checks/finding.ts";
 import type { NextStep, NodeFile, Renewal, RepairFilesStep } from "../../../core/model/checks/next-step.ts";
 import { daySeconds, defaultWithinMs } from "../../../core/model/duration.ts";
@@ -94,7 +95,8 @@ function adviseByCode(step: NextStep, scope: Scope): readonly Action[] {
         ),
       ];
     case "restore-certificates":
-      return [note("restore-certificates", { files: step.files.map((file) => fileName(file, scope)) })];
+      return [note("restore-certificates", { files: step.files.map((file) => fileName(file, scope)) }),
+ ...when(!tool.isCluster && step.files.some(({ path }) => parseInstallerPath(path) !== null), note("copy-from-etcd-host"))];
     case "confirm-ca":
       return [
         ...when(step.renewal.acceptsClock, run("confirm-clock", clockCommand)),

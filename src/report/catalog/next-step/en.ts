@@ -22,6 +22,8 @@ export const nextStepWords = {
       `no checked node has a usable copy of ${p.files.join(", ")}, which cannot be recreated: restore from another control-plane node or a backup${restartClause(p)}`,
     "restore-certificates": (p: { readonly files: readonly string[] }) =>
       `${p.files.join(", ")} cannot be recreated without the certificate's subject and its CA's key: restore from a backup, or issue a new certificate in the same way as the original`,
+    "copy-from-etcd-host":
+      "Kubespray and KubeKey keep the certificate and its key under the same paths on the first etcd host. Copy both from there, or check with a cluster file that lists that host",
     "confirm-clock": "compare the node's clock with a reliable time source, and correct it if it is behind",
     "await-start-date": (p: { readonly notBefore: number }) =>
       `if the clock is correct, it was ahead when the certificates were issued; they become valid on ${formatDate(p.notBefore)}`,

@@ -15,6 +15,8 @@ export const nextStepWords: Translation<typeof englishWords> = {
       `已读取的节点上都没有可用的 ${p.files.join("、")}，且无法重新生成：请从其他控制平面节点或备份恢复${restartClause(p)}`,
     "restore-certificates": (p) =>
       `缺少证书的主体或其 CA 的私钥，无法重新生成 ${p.files.join("、")}：请从备份恢复，或按原来的方式签发新证书`,
+    "copy-from-etcd-host":
+      "Kubespray 和 KubeKey 在第一台 etcd 主机的相同路径下保存该证书及其私钥。请从那里复制这两个文件，或使用列出该主机的集群文件进行检查",
     "confirm-clock": "请将节点时钟与可靠的时间源核对；如果偏慢，请先校准",
     "await-start-date": (p) =>
       `如果时钟准确，说明签发证书时时钟偏快；这些证书将于 ${formatDateIso(p.notBefore)} 生效`,

@@ -3,7 +3,7 @@ import type { Obstacle } from "../../../core/model/checks/finding.ts";
 import { assertNever } from "../../../core/model/errors.ts";
 import { belowRoot } from "../../below-root.ts";
 import { suggestedPath } from "../../commands/cluster-file.ts";
-import { kubeletKubeconfigCommand } from "../../commands/kubeadm.ts";
+import { kubeletKubeconfigCommand, printJoinCommand } from "../../commands/kubeadm.ts";
 import {
   createTokenCommand,
   replaceTokenCommand,
@@ -45,6 +45,11 @@ export function adviseObstacle(obstacle: Obstacle, tool: Tool): readonly Action[
           "replace-bootstrap-token",
           replaceTokenCommand(belowRoot(tool.root, obstacle.path), obstacle.unit),
         ),
+      ];
+    case "node-not-joined":
+      return [
+        note("join-with-installer", { node: obstacle.node }),
+        onControlPlane(run("join-with-kubeadm", printJoinCommand, { node: obstacle.node })),
       ];
     case "authority-not-usable":
       return [run("repair-ca-first", tool("check"), { authority: obstacle.authority })];

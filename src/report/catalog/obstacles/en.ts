@@ -29,6 +29,10 @@ export const obstaclesWords = {
       `the key of CA ${p.authority} is not on the kubelet's node, so create the kubelet's kubeconfig on a node that has the key. Fill in the CA's files and the API server's URL`,
     "install-signed-kubeconfig": (p: Texts<"path">) =>
       `install the new kubeconfig as ${p.path} (mode 0600), then restart the kubelet`,
+    "join-with-installer": (p: Texts<"node">) =>
+      `${p.node} has not joined the cluster, or was reset: its kubelet has neither a kubeconfig nor the cluster's CA. If an installer such as Kubespray manages the cluster, run it again to join the node`,
+    "join-with-kubeadm": (p: Texts<"node">) =>
+      `without an installer, print the join command and run it on ${p.node}. For a control-plane node, first copy the CAs with their keys and the service account keys from a working one, and add --control-plane`,
     "create-bootstrap-token":
       "the kubelet creates this file through TLS bootstrapping, which has not succeeded. The usual cause is an expired token; create a new one",
     "replace-bootstrap-token":

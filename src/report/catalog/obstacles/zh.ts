@@ -27,6 +27,10 @@ export const obstaclesWords: Translation<typeof englishWords> = {
     "sign-kubelet-kubeconfig": (p) =>
       `CA ${p.authority} 的私钥不在 kubelet 所在节点，请在持有私钥的节点上生成 kubelet 的 kubeconfig，并填入 CA 的文件和 API 服务器的 URL`,
     "install-signed-kubeconfig": (p) => `把新的 kubeconfig 安装为 ${p.path}（权限 0600），然后重启 kubelet`,
+    "join-with-installer": (p) =>
+      `${p.node} 尚未加入集群，或已被重置：其 kubelet 既没有 kubeconfig，也没有集群的 CA。如果集群由 Kubespray 等安装工具管理，请重新运行该工具以加入节点`,
+    "join-with-kubeadm": (p) =>
+      `如果没有安装工具，请输出加入命令并在 ${p.node} 上执行。对于控制平面节点，请先从正常的控制平面节点复制各 CA 及其私钥和服务账号密钥，并加上 --control-plane`,
     "create-bootstrap-token":
       "该文件由 kubelet 通过 TLS 引导生成，而引导尚未成功。常见原因是令牌已过期；请创建新令牌",
     "replace-bootstrap-token":

@@ -7,7 +7,7 @@ import {
 import { isPermissionFinding } from "../../../core/checks/unreadable.ts";
 import type { Diagnosis } from "../../../core/model/checks/diagnosis.ts";
 import type { AnyFinding } from "../../../core/model/checks/finding.ts";
-import { awaitsRun, type NextStep, type Peers } from "../../../core/model/checks/next-step.ts";
+import { awaitsRun, type NextStep, type NodeFile, type Peers } from "../../../core/model/checks/next-step.ts";
 import type { DiagnoseMessages } from "../../diagnose-messages.ts";
 import { safeText } from "../../escape.ts";
 
@@ -66,7 +66,7 @@ export function describeRecovery(
   const renewedSlots = new Set([...here, ...elsewhere].map(({ slot }) => slot));
   // A kubelet gets new credentials instead of restored ones, and the next step explains how.
   const reissued = findings.filter((one) =>
-    ["kubelet-elsewhere", "kubelet-bootstraps"].includes(getObstacleCode(one) ?? ""),
+    ["kubelet-elsewhere", "kubelet-bootstraps", "node-not-joined"].includes(getObstacleCode(one) ?? ""),
   );
   const replaceable = new Set([...renewedSlots, ...reissued.map(({ slot }) => slot)]);
   const hasMissingFiles = diagnoses
@@ -76,8 +76,11 @@ export function describeRecovery(
         ({ slot, name }) => isNeverRecreated(name) || (name !== "front-proxy-ca" && !replaceable.has(slot)),
       ),
     );
-  const renewed = countOf(here);
-  const requested = isWorker ? 0 : countOf(elsewhere);
+  const restored = listRestored(next);
+  const needsSigning = ({ node, address }: AnyFinding): boolean =>
+    !restored.some((file) => file.node === node && file.path === address.path);
+  const renewed = countOf(here.filter(needsSigning));
+  const requested = isWorker ? 0 : countOf(elsewhere.filter(needsSigning));
   const leftOut = findings.flatMap(({ code, severity, slot, unwritten }) =>
     code === "certificate-expired" &&
     severity !== "info" &&
@@ -102,6 +105,12 @@ export function describeRecovery(
   );
   if (sentences.length > 0) return { sentences, restarts };
   return has("wrong-kubelet-client") ? { sentences: [recovery.kubelet], restarts: false } : null;
+}
+
+/** Returns the files that the next step takes from a copy or a backup. */
+function listRestored(next: NextStep): readonly NodeFile[] {
+  if (next.code === "restore-certificates") return next.files;
+  return next.code === "repair-files" ? next.repairs.flatMap(({ code, file }) => (code === "copy" ? file : [])) : [];
 }
 
 /** Checks whether a finding reports a changed CA subject. The other nodes would reject certificates issued under that name. */

@@ -1,0 +1,38 @@
+// Repairs a node that has missed the renewal of a CA whose key is not available. Pure.
+import { isRenewalOf } from "../../checks/certificates/ca-copies.ts";
+import type { AuthorityFacts, Facts } from "../../checks/facts.ts";
+import type { AnyFinding } from "../../model/checks/finding.ts";
+import type { FileRepair } from "../../model/checks/next-step.ts";
+import { isExpired, isNotYetValid } from "../../model/pki/validity.ts";
+import { isDueAuthority } from "./situation.ts";
+
+/** Returns the repairs that copy the renewed CA certificate from another node. With the key, `renew --ca` updates all nodes. */
+export function copyRenewedAuthorities(facts: Facts, findings: readonly AnyFinding[]): readonly FileRepair[] {
+  const candidates = [...facts.authorities.values()].filter(isAloneInFile);
+  return findings.filter(isDueAuthority).flatMap(({ slot: id, params }): readonly FileRepair[] => {
+    const own = candidates.find(({ slot }) => slot.id === id);
+    const old = own?.signing;
+    if (!own || !old || params.key !== undefined) return [];
+    const source = candidates.find(
+      ({ signing }) =>
+        signing !== null &&
+        isRenewalOf(signing, old) &&
+        !isExpired(signing, facts.at) &&
+        !isNotYetValid(signing, facts.at),
+    );
+    if (source === undefined) return [];
+    const file = { node: own.slot.node, path: own.slot.certificate.path };
+    const from = { node: source.slot.node, path: source.slot.certificate.path };
+    return [{ code: "copy", file, from, isPrivate: false, exists: true }];
+  });
+}
+
+/** Checks that copying the CA's file neither changes which other CAs are trusted nor discloses a key. */
+function isAloneInFile({ slot, certificate }: AuthorityFacts): boolean {
+  return (
+    slot.certificate.kind === "file" &&
+    slot.certificate.path !== slot.key.path &&
+    certificate.state === "present" &&
+    certificate.value.certificates.length === 1
+  );
+}
