@@ -45,7 +45,6 @@ const formerViolations = [
   "kubeasz-ha: missed-ca-renewal@w1/ca",
   "kubeadm-other-directory: issued-in-the-future@node",
   "kubeadm-two-workers: missed-ca-renewal@w2/ca, pair-missing@m1/etcd-server, ca-key-missing@m1/ca",
-  "kubeadm-two-workers: missed-ca-renewal@w2/ca, ca-key-missing@m1/ca",
   "kubeadm-two-workers: cluster-ca-expired@ca, pair-missing@m1/etcd-server, ca-key-missing@m1/ca",
 ];
 
@@ -155,6 +154,14 @@ describe("following the next step", needs("openssl"), () => {
 
     expect(end).toBe("healthy");
     expect(transcript).toMatch(/^\$ chroot \S+\/m1\/ update-ca-certificates$/m);
+  });
+
+  it("copies a renewed CA whose key is missing to a worker, and ignores the file that it replaces", async () => {
+    const chosen = parseCase("kubeadm-two-workers: missed-ca-renewal@w2/ca, ca-key-missing@m1/ca");
+    const { end, transcript } = await expectNoViolation(chosen, false);
+
+    expect(end).toBe("healthy");
+    expect(transcript).not.toMatch(/^check: .*\.damaged/m);
   });
 
   const seeded = Array.from({ length: seedCount }, (_, index) => generateCase(index + 1));

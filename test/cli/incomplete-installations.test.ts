@@ -37,7 +37,10 @@ describe.each([
     const ca = await createCa("client-ca");
     const pair = await expiredClient(ca, { ...valid, commonName: user });
     const authorityPem = certificatePem(ca);
-    const credential = { certificatePem: Buffer.concat([certificatePem(pair), authorityPem]), keyPem: keyPem(pair) };
+    const credential = {
+      certificatePem: Buffer.concat([certificatePem(pair), authorityPem]),
+      keyPem: keyPem(pair),
+    };
     return {
       [caPath]: Buffer.from(authorityPem).toString(),
       [adminPath]: kubeconfigText({ user: "default", server, authorityPem, credential }),
@@ -80,7 +83,10 @@ async function withEtcdHost() {
   for (const path of ["etc/ssl", "etc/etcd.env", "etc/systemd"]) renameSync(join(m1, path), join(e1, path));
   for (const path of [`${etcdSsl}/ca.pem`, ...client]) put(m1, path, read(e1, path));
   const directory = freshFolder();
-  const nodes = [{ name: "m1", root: m1, roles: ["control-plane"] }, { name: "e1", root: e1, roles: ["etcd"] }];
+  const nodes = [
+    { name: "m1", root: m1, roles: ["control-plane"] },
+    { name: "e1", root: e1, roles: ["etcd"] },
+  ];
   put(directory, "c.yaml", JSON.stringify({ apiVersion: "perennial/v1", kind: "Cluster", name: "c", nodes }));
   return { m1, e1, cluster: ["-f", join(directory, "c.yaml"), "--state-dir", join(directory, "state")] };
 }
@@ -126,5 +132,8 @@ it("advises joining an etcd host whose kubelet has no kubeconfig, unless it has 
     expect((await check(...target)).next).toEqual(["join-with-installer", "join-with-kubeadm"]);
 
   put(e1, ca, read(m1, ca));
-  expect((await check("--root", e1)).next).toEqual(["create-kubelet-kubeconfig", "install-kubelet-kubeconfig"]);
+  expect((await check("--root", e1)).next).toEqual([
+    "create-kubelet-kubeconfig",
+    "install-kubelet-kubeconfig",
+  ]);
 });

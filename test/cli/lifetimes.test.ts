@@ -90,7 +90,9 @@ describe("the lifetime of a new certificate", () => {
     expect(Math.floor((expiry() - before) / day)).toBe(0);
     const cluster = ["-f", clusterFile(root, "500d"), "--state-dir", freshFolder()];
     expect(await renewedDays(root, ...cluster, "--add-san", "b.example.com")).toBe(500);
-    expect(await renewedDays(root, "--root", root, "--add-san", "c.example.com", "--validity", "90d")).toBe(90);
+    expect(await renewedDays(root, "--root", root, "--add-san", "c.example.com", "--validity", "90d")).toBe(
+      90,
+    );
     expect(await renewedDays(root, "--root", root, "--add-san", "d.example.com")).toBe(365);
   });
 

@@ -137,7 +137,8 @@ function unconfiguredKubeletObstacle(facts: Facts, stored: SlotFacts): Obstacle 
     });
   const kubeconfig = missing.find(({ path }) => path === installation.kubelet.kubeconfig);
   const ca = missing.find(({ role }) => role === "authority");
-  if (kubeconfig === undefined || ![kubeconfig.path, ca?.path].includes(stored.certificate.address.path)) return null;
+  if (kubeconfig === undefined || ![kubeconfig.path, ca?.path].includes(stored.certificate.address.path))
+    return null;
   return ca === undefined ? missingKubeletObstacle(facts, stored, "ca") : { code: "node-not-joined", node };
 }
 

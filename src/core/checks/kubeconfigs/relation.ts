@@ -65,6 +65,8 @@ export function hasOwnServer(facts: Facts, { cluster }: KubeconfigEntry): boolea
 
 const listServers = memoize(({ slots }: Facts) =>
   [...slots.values()].flatMap(({ slot, cluster }) =>
-    (isIssued(slot) && slot.isAdopted !== true) || slot.isOwnerAdmin ? (tryParseEndpoint(cluster?.server ?? "") ?? []) : [],
+    (isIssued(slot) && slot.isAdopted !== true) || slot.isOwnerAdmin
+      ? (tryParseEndpoint(cluster?.server ?? "") ?? [])
+      : [],
   ),
 );

@@ -48,10 +48,13 @@ export function findInstallerCopy(facts: Facts, lost: SlotFacts): SlotFacts | un
   const path = certificatePath(lost.slot);
   const owner = parseInstallerPath(path)?.node;
   const ca = namedAuthority(facts, lost.slot)?.signing;
-  if (owner === undefined || ca == null || (owner !== lost.slot.node && !canSignFor(facts, lost))) return undefined;
+  if (owner === undefined || ca == null || (owner !== lost.slot.node && !canSignFor(facts, lost)))
+    return undefined;
   return [...facts.slots.values(), ...(facts.filesOfOtherNodes ?? [])]
     .filter(({ slot }) => certificatePath(slot) === path)
-    .flatMap((copy) => (copy.certificate.state === "present" ? { copy, leaf: copy.certificate.value.leaf } : []))
+    .flatMap((copy) =>
+      copy.certificate.state === "present" ? { copy, leaf: copy.certificate.value.leaf } : [],
+    )
     .filter(({ copy, leaf }) => isSignedBy(leaf, ca) && hasMatchingKey(leaf, copy.key))
     .toSorted((a, b) => b.leaf.notAfter - a.leaf.notAfter)[0]?.copy;
 }

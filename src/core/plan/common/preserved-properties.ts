@@ -43,7 +43,8 @@ export function chooseValiditySeconds(
 export function chooseSuccessorSeconds({ at }: Facts, stored: SlotFacts, request: RenewRequest): number {
   const usual = chooseValiditySeconds(stored, request);
   const { slot, certificate } = stored;
-  if (isChosen(request) || certificate.state !== "present" || sansFor(slot, request).length === 0) return usual;
+  if (isChosen(request) || certificate.state !== "present" || sansFor(slot, request).length === 0)
+    return usual;
   const { leaf } = certificate.value;
   // The openssl commands of a runbook take whole days.
   const remaining = Math.ceil((leaf.notAfter - at) / dayMs) * daySeconds;

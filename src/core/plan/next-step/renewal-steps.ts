@@ -26,7 +26,9 @@ export function renewalStep(situation: SituationWithFacts): NextStep | null {
   const external = externalAuthorities(findings);
   const hasExternal = external.length > 0;
   // `csr install` rejects a certificate whose CA has expired on its node.
-  const canInstall = !findings.some(({ code, name }) => code === "authority-expired" && external.includes(name));
+  const canInstall = !findings.some(
+    ({ code, name }) => code === "authority-expired" && external.includes(name),
+  );
   // The planner is not told about running processes here. It restarts those that hold old certificates even if no file changes.
   const needsRestart = findings.some(holdsOldCertificate);
   let refused: NextStep | null = null;

@@ -138,7 +138,11 @@ function caps(facts: Facts, { renewed, request, isSigned = false }: Changed): re
   return renewed.flatMap((slot): readonly Notice[] => {
     const authority = findSigningAuthority(facts, slot.slot);
     const cap = plannedExpiry(authority);
-    if (!authority || cap === undefined || facts.at + chooseSuccessorSeconds(facts, slot, request) * 1000 <= cap)
+    if (
+      !authority ||
+      cap === undefined ||
+      facts.at + chooseSuccessorSeconds(facts, slot, request) * 1000 <= cap
+    )
       return [];
     return [{ code: "validity-capped", slot: slot.slot.id, authority: authority.slot.name, notAfter: cap }];
   });

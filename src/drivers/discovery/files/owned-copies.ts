@@ -34,7 +34,8 @@ export async function homeCopies(
     if (holder.form === "pem")
       anchors.push(...(await readCertificateFile(discovery.view, holder.certificate.path)));
   const [admin] = original === undefined ? [] : (await chainsByUser(discovery, original)).values();
-  const isAdminCurrent = !isOnServer && admin?.[0] !== undefined && chainsToAnchor(admin[0], admin.slice(1), anchors);
+  const isAdminCurrent =
+    !isOnServer && admin?.[0] !== undefined && chainsToAnchor(admin[0], admin.slice(1), anchors);
   const [current] = original !== undefined && isAdminCurrent ? await readClusters(discovery, original) : [];
   const slots: CertificateSlot[] = [];
   for (const pattern of homeKubeconfigs)
@@ -74,7 +75,11 @@ async function expectsOtherCa(
 ): Promise<boolean> {
   if (holder.form !== "kubeconfig" || authority.form !== "embedded") return false;
   const own = (await readClusters(discovery, holder.file.path)).find(({ name }) => name === holder.cluster);
-  return own?.authority.form === "embedded" && own.server === server && !equalBytes(own.authority.pem, authority.pem);
+  return (
+    own?.authority.form === "embedded" &&
+    own.server === server &&
+    !equalBytes(own.authority.pem, authority.pem)
+  );
 }
 
 /** Maps each user of a kubeconfig to its certificate chain, which is empty if it is not embedded. */

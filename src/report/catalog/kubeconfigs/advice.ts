@@ -54,7 +54,10 @@ export const kubeconfigsAdvice = {
           ),
     ],
     "kubeconfig-of-older-cluster": ({ params }) => [
-      ...when(!params.isAlone && params.isUnprivileged !== true && params.isReadOnly !== true, note("refresh-context")),
+      ...when(
+        !params.isAlone && params.isUnprivileged !== true && params.isReadOnly !== true,
+        note("refresh-context"),
+      ),
       ...adviseWrongKubeconfig(params),
     ],
     "kubeconfig-of-component": ({ params }) => adviseWrongKubeconfig(params),

@@ -95,8 +95,13 @@ function adviseByCode(step: NextStep, scope: Scope): readonly Action[] {
         ),
       ];
     case "restore-certificates":
-      return [note("restore-certificates", { files: step.files.map((file) => fileName(file, scope)) }),
- ...when(!tool.isCluster && step.files.some(({ path }) => parseInstallerPath(path) !== null), note("copy-from-etcd-host"))];
+      return [
+        note("restore-certificates", { files: step.files.map((file) => fileName(file, scope)) }),
+        ...when(
+          !tool.isCluster && step.files.some(({ path }) => parseInstallerPath(path) !== null),
+          note("copy-from-etcd-host"),
+        ),
+      ];
     case "confirm-ca":
       return [
         ...when(step.renewal.acceptsClock, run("confirm-clock", clockCommand)),

@@ -110,7 +110,9 @@ export function describeRecovery(
 /** Returns the files that the next step takes from a copy or a backup. */
 function listRestored(next: NextStep): readonly NodeFile[] {
   if (next.code === "restore-certificates") return next.files;
-  return next.code === "repair-files" ? next.repairs.flatMap(({ code, file }) => (code === "copy" ? file : [])) : [];
+  return next.code === "repair-files"
+    ? next.repairs.flatMap(({ code, file }) => (code === "copy" ? file : []))
+    : [];
 }
 
 /** Checks whether a finding reports a changed CA subject. The other nodes would reject certificates issued under that name. */
