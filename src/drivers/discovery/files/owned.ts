@@ -110,7 +110,7 @@ function locateAdminKubeconfig(
 }
 
 function markAdmin(slot: CertificateSlot, { original, isOnServer }: AdminKubeconfig): CertificateSlot {
-  return !isOnServer && pathOf(slot) === original ? { ...slot, isOwnerAdmin: true } : slot;
+  return !isOnServer && getSlotPath(slot) === original ? { ...slot, isOwnerAdmin: true } : slot;
 }
 
 function withException(slot: CertificateSlot, profile: OwnedProfile, isAgent: boolean): CertificateSlot {
