@@ -51,7 +51,10 @@ export async function sweep(all: readonly number[], only: RegExp, afterCase: () 
     const { end, rounds, violations } = await runSafely(chosen, false);
     const label = end === "healthy" ? `healthy after ${rounds}` : end;
     ends.set(label, (ends.get(label) ?? 0) + 1);
-    if (violations.length > 0) failed += 1;
+    if (violations.length > 0) {
+      failed += 1;
+      console.error(`${seed}: ${violations[0]?.kind}  # ${formatCase(chosen)}`);
+    }
     for (const name of new Set(violations.map(({ kind, group }) => `${kind} (${group})`))) {
       const group = groups.get(name) ?? { count: 0, example: { seed, chosen } };
       if (chosen.strikes.length < group.example.chosen.strikes.length) group.example = { seed, chosen };
