@@ -50,6 +50,20 @@ describe("a certificate that a cluster CA signed", () => {
     expect(await listProblems(root)).toEqual([]);
   });
 
+  it.each(["home/bob/.kube/config", "home/bob/.kube/staging", "data/home/bob/.kube/config"])(
+    "is still checked after %s was renewed, but has to be named again",
+    async (path) => {
+      const root = await controlPlane();
+      const text = kubeconfigFor(root, await expiredClient(authorityIn(root, "ca")));
+      put(root, path, text);
+      expect(await cli("renew", path, "--root", root, "--yes")).toMatchObject({ code: 0 });
+      put(root, path, text);
+
+      expect(await listProblems(root)).toEqual([`certificate-expired ${path}`]);
+      expect(Object.keys(changesOf(await planBy("--all", "--root", root)))).not.toContain(`m1/${path}`);
+    },
+  );
+
   it("has a next step even without its key", async () => {
     const root = await controlPlane();
     put(root, "etc/users/alice.crt", certificatePem(await expiredClient(authorityIn(root, "ca"))));

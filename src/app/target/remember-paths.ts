@@ -1,5 +1,4 @@
 // Records on each node the files that the operator selected for renewal by path, so that later commands also check them.
-import { isDefaultKubeconfig } from "../../core/model/pki/kubeconfig-file.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
 import { parseRemembered, rememberedName } from "../../drivers/discovery/files/remembered-paths.ts";
 import { pathOnNode } from "../../drivers/discovery/files/requested-files.ts";
@@ -14,8 +13,6 @@ export async function rememberPaths(target: Target, plan: Plan): Promise<void> {
     // A certificate that has no name in the profile is named after its path, followed by `#USER` for some kubeconfigs.
     const paths = names
       .map((name) => pathOnNode(name, node))
-      // Discovery finds a user's kubeconfig anyway, and a recorded one would be renewed without being named.
-      .filter((path) => !isDefaultKubeconfig(path))
       .filter(
         (path) =>
           path.lastIndexOf("/") > 0 && changed.some((slot) => `${slot}#`.startsWith(`${node}${path}#`)),

@@ -1,4 +1,5 @@
 // Builds the `NodeInventory` of one node from its profile, manifests, kubelet configuration and kubeconfigs.
+import { isInHome } from "../../core/model/pki/kubeconfig-file.ts";
 import { posix } from "node:path";
 import { type StaticPod, resolveHostPath, imageVersion } from "../../core/formats/manifest.ts";
 import { addressAt, fileAddress } from "../../core/model/address.ts";
@@ -214,7 +215,9 @@ export async function discoverNode(
   const configured = await adoptInUse(adoption, [...shown, ...named], inUse);
   const ofPlugins = await networkPluginSlots(adoption, configured);
   const traced = [...configured, ...ofPlugins];
-  const byPath = [...paths, ...(await rememberedPaths(view))];
+  const remembered = await rememberedPaths(view);
+  // A user's credential has to be named each time, so a remembered one is only searched for.
+  const byPath = [...paths, ...remembered.filter((path) => !isInHome(path))];
   const offered = [...traced, ...(await requestedSlots(discovery, byPath, traced))];
   const selected = new Set((await matchRequested(view, byPath, offered)).flatMap((match) => match.slots));
   const slots = await adoptInUse(adoption, offered, selected);
@@ -233,7 +236,7 @@ export async function discoverNode(
     {
       ...adoption,
       isControlPlane,
-      named: files.flatMap(({ role, path }) => (role === "certificate" ? path : [])),
+      named: [...files.flatMap(({ role, path }) => (role === "certificate" ? path : [])), ...remembered.filter(isInHome)],
     },
     [
       ...slots,

@@ -18,7 +18,7 @@ import { type LeafContext, withUntracedLeaves } from "./untraced-leaves.ts";
 
 /**
  * Searches the node, and adds the cluster's leaf certificates to `slots`. The other files are evaluated later, because a worker's
- * copy of a CA is recognized only together with the control plane. `named` are the files that processes refer to.
+ * copy of a CA is recognized only together with the control plane. `named` are the files that processes or earlier runs refer to.
  */
 export async function withFoundFiles(
   discovery: Discovery,
