@@ -75,6 +75,14 @@ describe("the advice about the inside of a cluster", needs("api-server", "kubect
     expect(await typeAdvice("step check-backends: perennial check", answer, { shell })).toContain(
       "perennial repair webhook/logged",
     );
+    const ofApi = await runCli(["diagnose", "-", "--root", freshFolder(), "-o", "json"], {
+      input: Buffer.from(
+        "v1beta1.metrics.k8s.io failed with: failing or missing response from https://10.0.1.7:8443/apis: x509: certificate signed by unknown authority",
+      ),
+    });
+    expect(await typeAdvice("step api-services: perennial check", ofApi, { shell })).toContain(
+      "perennial repair",
+    );
   });
 
   it("shows the workload without Ready pods, the configuration without a Service, and the clock", async () => {

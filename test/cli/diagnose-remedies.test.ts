@@ -16,7 +16,7 @@ it.each([
   ],
   ["check-backends", `failed calling webhook "v.example.com": Post "https://v.gateway.svc:443/": ${unknown}`],
   [
-    "check-backends",
+    "api-services",
     `v1beta1.metrics.k8s.io failed with: failing or missing response from https://10.0.1.7:8443/apis: ${unknown}`,
   ],
   ["secrets", `Get "https://guard.istio-system.svc:443/": ${unknown}`],

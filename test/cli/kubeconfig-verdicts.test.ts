@@ -67,6 +67,79 @@ it("reports the user of each kubeconfig, and cannot judge a token", async () => 
   expect(await problemsOf(root)).toEqual([]);
 });
 
+describe.each([ofDev, "/root/.kube/dev.conf"])("the verdict of %s", (path) => {
+  const server = '192.0.2.11:6443"';
+  const key = /client-key-data: .*/;
+  it.each([
+    ["fails", "kubeconfig-wrong-server-name", server, '127.0.0.1:6443"'],
+    ["fails", "kubeconfig-wrong-server-name", server, `${server}, tls-server-name: other`],
+    ["works", null, server, '127.0.0.1:6443", tls-server-name: kubernetes'],
+    ["unknown", null, server, '192.0.2.11:8443"'],
+    ["unknown", null, server, '127.0.0.1:8443"'],
+    ["fails", "context-missing", "current-context: c", "current-context: gone"],
+    ["unknown", null, "current-context: c", ""],
+    ["unknown", null, /client-certificate-data: .*\n.*/, "token: secret"],
+    ["fails", "key-missing", key, "client-key: /root/gone.key"],
+    ["fails", "key-does-not-match", key, "client-key: /etc/kubernetes/pki/apiserver.key"],
+    ["works", null, key, "client-key: ../dev.key"],
+  ])("is %s (%s) if %s becomes %s", async (verdict, finding, from, to) => {
+    const root = await createNode();
+    const ca = authorityIn(root, "ca");
+    const pair = await newLeaf(ca, dev);
+    put(root, join(path, "../../dev.key"), pairFiles("/dev", pair)["/dev.key"]!);
+    put(root, path, kubeconfigOf(ca, pair).replace(from, to));
+    expect(await verdictOf(root, path)).toMatchObject({ verdict, finding });
+    const { code, out } = await runCli(["--root", root]);
+    expect(code).toBe(verdict === "fails" ? 3 : 0);
+    expect(out.includes("private key /root/gone.key does not exist")).toBe(finding === "key-missing");
+    if (verdict === "fails") await expectSameAdvice(root);
+  });
+
+  it.each([
+    ["kubeconfig-without-client-auth", "ca", "serverAuth"],
+    ["kubeconfig-wrong-signer", "etcd/ca", "clientAuth"],
+  ] as const)("is fails (%s) for a certificate from %s with %s", async (finding, signer, usage) => {
+    const root = await createNode();
+    const pair = await newLeaf(authorityIn(root, signer), { ...dev, usages: [usage] });
+    put(root, path, kubeconfigOf(authorityIn(root, "ca"), pair));
+    expect(await verdictOf(root, path)).toMatchObject({ verdict: "fails", finding });
+    await expectSameAdvice(root);
+  });
+});
+
+async function expectSameAdvice(root: string): Promise<void> {
+  const [, advice] = (await runCli(["check", "--root", root])).out.split("\nNext");
+  expect((await runCli(["diagnose", "--root", root])).out).toContain(`\nNext${advice}`);
+}
+
+it("agrees on the next step if it is not about the first diagnosis", async () => {
+  const root = await createNode();
+  const ca = authorityIn(root, "ca");
+  put(root, ofDev, kubeconfigOf(ca, await newLeaf(ca, { ...dev, notAfter: today - day })));
+  const valid = kubeconfigOf(ca, await newLeaf(ca, dev));
+  put(root, ofRoot, valid.replace(/client-key-data: .*/, "client-key: /root/gone.key"));
+  await expectSameAdvice(root);
+  const log = '"Unable to authenticate the request" err="invalid bearer token"';
+  expect((await diagnosed(root, log)).next.code).toBe("next-step");
+});
+
+it("reports an impact once a certificate of unknown use has expired", async () => {
+  const root = await createNode();
+  const ca = authorityIn(root, "ca");
+  put(root, ofDev, kubeconfigOf(ca, await newLeaf(ca, { ...dev, notAfter: today + 5 * day })));
+  expect((await runCli(["--root", root])).out).toMatch(/no impact yet.*\n.*everything, for now/);
+  const pair = await newLeaf(ca, { commonName: "addon", usages: ["serverAuth"], notAfter: today - day });
+  for (const [path, text] of Object.entries(pairFiles("/etc/kubernetes/pki/addon", pair)))
+    put(root, path, text);
+  const impact = "any program that uses the affected files can fail";
+  const { out } = await runCli(["--root", root]);
+  expect(out).toContain(impact);
+  expect(out).not.toMatch(/no impact yet|for now/);
+  expect((await runCli(["diagnose", "--root", root])).out).not.toContain("for now");
+  rmSync(join(root, ofDev));
+  expect((await runCli(["diagnose", "--root", root])).out).toContain(impact);
+});
+
 // https://github.com/kubernetes/kubernetes/issues/94175
 describe("a kubeconfig that authenticates as the node", () => {
   it.each(["copy", "symlink"])("is replaced without a change to kubelet.conf if it is a %s", async (kind) => {

@@ -77,6 +77,16 @@ it("accepts an IPv6 address in brackets", async () => {
   ]);
 });
 
+it.each(["--scan-interval=1s", "--scan-concurrency=0", "--max-automatic-runs=x", "--selector=="])(
+  "serve %s has the released error code",
+  async (flag) => {
+    const { err } = await runCli(["serve", flag, "--state-dir", freshFolder()], {
+      environment: { PERENNIAL_ERROR_FORMAT: "json" },
+    });
+    expect(err).toContain('"code":"usage"');
+  },
+);
+
 describe("kubeconfig issue", () => {
   it("previews with --dry-run, and neither writes nor records anything", async () => {
     const [out, before] = [join(freshFolder(), "out"), wholeTree(root)];

@@ -108,6 +108,7 @@ const steps: {
   inspect: { target: "x" },
   listeners: {},
   secrets: { namespace: "x" },
+  "api-services": {},
   "check-backends": {},
   "next-step": {},
   webhooks: {},

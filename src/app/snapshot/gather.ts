@@ -187,7 +187,13 @@ async function factsOf(view: CachingView, inventory: Inventory, at: number): Pro
   );
   for (const path of unread) await view.read(path);
   const readings = await view.readings();
-  return withKubeconfigEntries(unread.length === 0 ? facts : observe(inventory, readings, at), readings);
+  const result = withKubeconfigEntries(
+    unread.length === 0 ? facts : observe(inventory, readings, at),
+    readings,
+  );
+  const keyFiles = (result.kubeconfigs ?? []).flatMap(({ keyFile }) => keyFile?.path ?? []);
+  for (const path of keyFiles) await view.read(path);
+  return keyFiles.length === 0 ? result : withKubeconfigEntries(result, await view.readings());
 }
 
 async function observed(

@@ -27,7 +27,12 @@ import { isForbidden, isPermissionFinding } from "./unreadable.ts";
 declare module "../model/checks/finding.ts" {
   interface FindingParams {
     /** `context` is the context that points to this cluster, or empty. */
-    "context-missing": { readonly path: string; readonly context: string };
+    "context-missing": {
+      readonly path: string;
+      readonly context: string;
+      /** Set if no component depends on the file. */
+      readonly isOptional?: true;
+    };
     "manifest-broken": { readonly path: string; readonly reason: Reason };
     "kubelet-config-broken": { readonly path: string; readonly reason: Reason };
     "service-account-pair-differs": { readonly path: string };
@@ -226,7 +231,12 @@ function noteFinding(note: DiscoveryNote): readonly AnyFinding[] {
 function unique(findings: readonly AnyFinding[]): AnyFinding[] {
   const seen = new Set<string>();
   return findings.filter((finding) => {
-    const isFileFinding = ["mode-too-open", "owner-unexpected", "link-leaves-tree"].includes(finding.code);
+    const isFileFinding = [
+      "mode-too-open",
+      "owner-unexpected",
+      "link-leaves-tree",
+      "context-missing",
+    ].includes(finding.code);
     const key = isFileFinding ? `${finding.code} ${formatAddress(finding.address)}` : "";
     if (!key) return true;
     if (seen.has(key)) return false;

@@ -132,6 +132,17 @@ export interface KubeconfigEntry extends Pick<SlotFacts, "trusted" | "cluster"> 
   readonly slot: SlotId | null;
   /** True if the user has a token, a password or a plugin. */
   readonly hasOtherCredential: boolean;
+  /** The cluster's `tls-server-name`. */
+  readonly serverName: string | null;
+  /** The key file of an embedded certificate. */
+  readonly keyFile?: Address;
+  /** The content of `keyFile`, once it has been read. */
+  readonly key?: Stored<KeyFacts>;
+  /** The names of the contexts that have this user. */
+  readonly contexts: readonly string[];
+  readonly currentContext: string | null;
+  /** True if the file defines its current context. */
+  readonly hasCurrentContext: boolean;
   /** True if the current context has this user. */
   readonly isCurrent: boolean;
   /** True if the file has no other user and no other cluster. */

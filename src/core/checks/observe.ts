@@ -1,4 +1,5 @@
 // Parses the files that were read from a node into `Facts`. Pure. Read and parse errors are recorded in the result and never thrown.
+import { resolveConfigPath } from "../config/config-values.ts";
 import { readCachedCertificate } from "../formats/cached-secret.ts";
 import {
   type Kubeconfig,
@@ -151,16 +152,19 @@ export function observeCluster(
   };
 }
 
-/** Resolves and parses a kubeconfig's CA file. A relative path starts at the kubeconfig's directory. */
+/** Returns the file that a kubeconfig refers to. A relative path starts at the kubeconfig's directory. */
+export function resolveFromKubeconfig(kubeconfig: Address, path: string): Address {
+  // client-go does not expand `~`.
+  return { ...kubeconfig, path: resolveConfigPath(kubeconfig.path, path.replace(/^~/, "./~")) };
+}
+
+/** Resolves and parses a kubeconfig's CA file. */
 function namedFile(
   kubeconfig: Address,
   path: string,
   readings: Readings,
 ): { readonly file: Address; readonly certificates: readonly Certificate[] } {
-  const file = {
-    ...kubeconfig,
-    path: path.startsWith("/") ? path : kubeconfig.path.replace(/[^/]*$/, () => path),
-  };
+  const file = resolveFromKubeconfig(kubeconfig, path);
   const reading = readings.get(formatAddress(file));
   return { file, certificates: (reading?.state === "present" ? certificatesIn(reading.bytes) : null) ?? [] };
 }

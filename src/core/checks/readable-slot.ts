@@ -25,6 +25,12 @@ export interface ReadableSlot {
 
 export type SlotCheck = (readable: ReadableSlot) => readonly AnyFinding[];
 
+/** Returns the key that a client loads. A kubeconfig may embed its certificate, but refer to a key file. */
+export function findLoadedKey({ slot, key }: SlotFacts, { facts }: CheckContext): SlotFacts["key"] {
+  if (key.state !== "missing") return key;
+  return facts.kubeconfigs?.find((entry) => entry.slot === slot.id)?.key ?? key;
+}
+
 export function addressOf(facts: SlotFacts): Address {
   const { holder } = facts.slot;
   return holder.form === "kubeconfig" ? holder.file : holder.certificate;

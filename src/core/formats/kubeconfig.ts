@@ -26,6 +26,8 @@ export interface KubeconfigContext {
 export interface KubeconfigCluster {
   readonly name: string;
   readonly server?: string;
+  /** The value of `tls-server-name`. */
+  readonly serverName?: string;
   readonly authority: KubeconfigSource | { readonly form: "none" };
 }
 
@@ -151,7 +153,13 @@ export const emptyMap: YamlMap = {
 function readCluster({ name, body, at }: NamedEntry): KubeconfigCluster {
   const server = readTextField(body, "server", at);
   const authority = readSource(body, "certificate-authority", at) ?? { form: "none" as const };
-  return { name, ...(server === undefined ? {} : { server }), authority };
+  const serverName = readTextField(body, "tls-server-name", at);
+  return {
+    name,
+    ...(server === undefined ? {} : { server }),
+    ...(serverName !== undefined && { serverName }),
+    authority,
+  };
 }
 
 function readUser({ name, body, at }: NamedEntry): KubeconfigUser {

@@ -3,7 +3,6 @@ import { once } from "node:events";
 import { homedir, userInfo, hostname } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { readSecretSetting } from "../../../app/target/cluster-files.ts";
-import { readValue, integerBetween } from "../../../core/formats/read-value.ts";
 import { type LabelSelector, selectorExample, tryParseSelector } from "../../../core/model/cluster/labels.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import { foreignText } from "../../../core/model/reason.ts";
@@ -73,7 +72,7 @@ export async function runServe(
     const backends =
       simulated === undefined
         ? realBackends({ directory, state, log }, options)
-        : simulatedBackends(simulated);
+        : simulatedBackends(simulated, io);
     const start = (): Promise<Daemon> =>
       startDaemon({ ...backends, settings, notify, clock: machineClock, random: Math.random, log });
     const { service: daemon, ...http } = await startHttp(start, {
@@ -156,8 +155,12 @@ function realBackends(
   };
 }
 
-function simulatedBackends(value: string | true): Backends {
-  const count = value === true ? defaultSimulated : readValue("--simulate", value, integerBetween(0, 10_000));
+function simulatedBackends(value: string | true, { lang }: Io): Backends {
+  const count = value === true ? defaultSimulated : Number(value);
+  if (!Number.isInteger(count) || count < 0 || count > 10_000)
+    throw new AppError("usage", {
+      reason: foreignText(cliMessages(lang).usage.notAllowed(String(value), "--simulate", "0 - 10000")),
+    });
   return {
     ...simulate({ count, seed: "perennial", clock: machineClock, scanMs: 200, stepMs: 400 }),
     openSql: openSqlite(":memory:"),
@@ -197,12 +200,7 @@ function parseDaemonSettings(options: SettingsOptions): DaemonSettings {
   const { selector, scanInterval, scanConcurrency, maxAutomaticRuns, wave = [] } = options;
   const scanIntervalMs =
     scanInterval === undefined ? defaultSettings.scanIntervalMs : parseDuration(scanInterval) * 1000;
-  if (scanIntervalMs < minScanIntervalMs)
-    throw new AppError("value-invalid", {
-      what: foreignText("--scan-interval"),
-      value: scanInterval ?? "",
-      expected: foreignText(">= 10s"),
-    });
+  if (scanIntervalMs < minScanIntervalMs) throw invalid("--scan-interval", scanInterval ?? "", ">= 10s");
   return {
     selector: selector === undefined ? [] : parseSelector("--selector", selector),
     scanIntervalMs,
@@ -214,9 +212,19 @@ function parseDaemonSettings(options: SettingsOptions): DaemonSettings {
 }
 
 function parseSelector(option: string, text: string): LabelSelector {
-  return readValue(option, text, { parse: tryParseSelector, expected: foreignText(selectorExample) });
+  const selector = tryParseSelector(text);
+  if (selector === null) throw invalid(option, text, selectorExample);
+  return selector;
 }
 
 function parseCount(option: string, text: string | undefined): number | undefined {
-  return text === undefined ? undefined : readValue(option, text, integerBetween(1, 999));
+  if (text === undefined) return undefined;
+  if (!/^[1-9]\d{0,2}$/.test(text)) throw invalid(option, text, "1 - 999");
+  return Number(text);
+}
+
+function invalid(option: string, value: string, expected: string): AppError {
+  return new AppError("usage", {
+    reason: foreignText(cliMessages("en").usage.notAllowed(value, option, expected)),
+  });
 }

@@ -10,7 +10,7 @@ import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { isAuthority, isSignedBy } from "../../pki/verify.ts";
 import { type Facts, type KeyFacts, type SlotFacts, type Stored, findSigningAuthority } from "../facts.ts";
 import { createFindingFactory } from "../finding-factory.ts";
-import type { ReadableSlot } from "../readable-slot.ts";
+import { type ReadableSlot, findLoadedKey } from "../readable-slot.ts";
 import { findOriginalSlot } from "./originals.ts";
 import { isRenamed } from "./renamed-authority.ts";
 
@@ -42,11 +42,12 @@ declare module "../../model/checks/finding.ts" {
   }
 }
 
-export function keyDoesNotMatch({ facts, leaf, report }: ReadableSlot): readonly AnyFinding[] {
-  if (facts.key.state !== "present") return [];
-  if (isSamePublicKey(leaf.spkiDer, facts.key.value.spkiDer)) return [];
+export function keyDoesNotMatch({ facts, leaf, report, context }: ReadableSlot): readonly AnyFinding[] {
+  const key = findLoadedKey(facts, context);
+  if (key.state !== "present") return [];
+  if (isSamePublicKey(leaf.spkiDer, key.value.spkiDer)) return [];
   const certificateSpki = publicKeyFingerprint(leaf.spkiDer);
-  const keySpki = publicKeyFingerprint(facts.key.value.spkiDer);
+  const keySpki = publicKeyFingerprint(key.value.spkiDer);
   return [report("key-does-not-match", "critical", { certificateSpki, keySpki })];
 }
 

@@ -5,7 +5,7 @@ import { findVolatileDirectory } from "../../model/volatile-directory.ts";
 import type { CertificateFacts, SlotFacts, Stored } from "../facts.ts";
 import { createFindingFactory } from "../finding-factory.ts";
 import { withObstacle } from "../obstacle.ts";
-import { type CheckContext, type ReadableSlot, addressOf } from "../readable-slot.ts";
+import { type CheckContext, type ReadableSlot, addressOf, findLoadedKey } from "../readable-slot.ts";
 import type { KubeletRestartRepair } from "./kubelet-serving.ts";
 import { isReplacedByDirectory, isTruncatedLeaf, type TruncationRepair } from "./truncated-certificate.ts";
 
@@ -125,7 +125,7 @@ function brokenFinding(
 }
 
 export function keyProblems({ facts, context }: ReadableSlot): readonly AnyFinding[] {
-  const { key } = facts;
+  const key = findLoadedKey(facts, context);
   const { management, holder } = facts.slot;
   const report = createFindingFactory(facts.slot, key.state === "present" ? key.value.address : key.address);
   if (management === "observe" && holder.form === "pem" && holder.key === null) return [];

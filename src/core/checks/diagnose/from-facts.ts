@@ -5,6 +5,7 @@ import type { AnyFinding, FindingCode } from "../../model/checks/finding.ts";
 import { isInHome } from "../../model/pki/kubeconfig-file.ts";
 import { isSlotExpired, type SlotFacts } from "../facts.ts";
 import { getObstacleCode } from "../fixed-by-renewal.ts";
+import { isConnectionFinding } from "../kubeconfigs/connection.ts";
 import { isPermissionFinding } from "../unreadable.ts";
 import { clockEvidence, isOnlyActivityGap } from "./clock-evidence.ts";
 import { clockToleranceMs } from "./clock-tolerance.ts";
@@ -54,6 +55,9 @@ const causes: Partial<Readonly<Record<FindingCode, CauseCode>>> = {
   "wrong-issuer": "unknown-authority",
   "kubeconfig-authority-differs": "unknown-authority",
   "kubeconfig-rejects-server": "unknown-authority",
+  "kubeconfig-wrong-signer": "unknown-authority",
+  "kubeconfig-without-client-auth": "wrong-usage",
+  "kubeconfig-wrong-server-name": "wrong-name",
   "san-missing": "wrong-name",
   "usage-missing": "wrong-usage",
 };
@@ -90,6 +94,8 @@ function fromFindings(node: NodeKnowledge): readonly DiagnosisDraft[] {
     // A file that this user cannot read may still be readable by its process, so it implies no impact.
     const certificates = isPermissionFinding(finding) ? [] : [findConcernedCertificate(node, finding)];
     const evidence = [toFindingEvidence(finding)];
+    if (isConnectionFinding(finding))
+      return [{ cause, certainty, certificates, evidence, harms: ["user-access"] }];
     const ofDates = findCaDateCause(finding);
     if (ofDates === null) return [{ cause, certainty, certificates, evidence }];
     // The dates of the kubeconfig's client certificate would mislead.

@@ -1,6 +1,7 @@
 // Maps certificates and causes to their impact, and components and ports to the certificates that they use.
 import type { CauseCode, Diagnosis, ImpactCode, UnaffectedCode } from "../../model/checks/diagnosis.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
+import { fatalCodes } from "../fatal-codes.ts";
 
 const impactsBySlot: Readonly<Record<string, readonly ImpactCode[]>> = {
   apiserver: ["api-refused"],
@@ -129,13 +130,16 @@ export function listUnaffected(cause: CauseCode): readonly UnaffectedCode[] {
   return unaffectedByCause[cause] ?? ["containers", "data", "tokens"];
 }
 
-/** Removes the service account keys from the unaffected functionality of every diagnosis if a finding concerns that key pair. */
+/** Removes the entries that a finding contradicts from the unaffected functionality of every diagnosis. */
 export function correctUnaffected(
   diagnoses: readonly Diagnosis[],
   findings: readonly AnyFinding[],
 ): readonly Diagnosis[] {
-  if (!findings.some(({ name, severity }) => name === "sa" && severity !== "info")) return diagnoses;
-  return diagnoses.map((one) => ({ ...one, spares: one.spares.filter((code) => code !== "tokens") }));
+  const problems = findings.filter(({ severity }) => severity !== "info");
+  const affected = new Set<UnaffectedCode>();
+  if (problems.some(({ name }) => name === "sa")) affected.add("tokens");
+  if (problems.some(({ code }) => fatalCodes.has(code))) affected.add("now");
+  return diagnoses.map((one) => ({ ...one, spares: one.spares.filter((code) => !affected.has(code)) }));
 }
 
 /** The certificates that each component presents or receives. They are checked first when it logs an error. */

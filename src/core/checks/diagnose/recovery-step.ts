@@ -21,14 +21,18 @@ function listAdvised({ next }: NodeKnowledge): readonly AnyFinding[] {
   return next?.code === "resolve-finding" ? [next.finding] : (next?.fixes ?? []);
 }
 
-/** Returns the next step of `check` if it is about one of the certificates, otherwise null. */
+/** Returns the next step of `check` if it is about one of the certificates or precedes their repair, otherwise null. */
 export function stepForCertificates(
   certificates: Diagnosis["certificates"],
   node: NodeKnowledge,
 ): DiagnosisStep | null {
   const advised = listAdvised(node);
-  if (!advised.some(({ slot }) => slot !== null && certificates.some((one) => one.slot === slot)))
-    return null;
+  const isListed = ({ slot }: AnyFinding): boolean =>
+    slot !== null && certificates.some((one) => one.slot === slot);
+  if (!advised.some(isListed))
+    return node.findings.some((one) => one.severity !== "info" && isListed(one))
+      ? stepForOtherProblems(node)
+      : null;
   const [only, ...others] = advised;
   return only &&
     others.length === 0 &&

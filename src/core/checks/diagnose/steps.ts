@@ -172,8 +172,8 @@ function serviceStep({ kind, address }: Service): DiagnosisStep {
   if (kind === "datastore") return { code: "none" };
   const [, namespace] = /^[\w-]+\.([\w-]+)\.svc\b/.exec(address ?? "") ?? [];
   // The fault may be in the `caBundle`, which no Secret shows. `check` does not connect to a webhook with a URL.
-  if (kind === "aggregated-api" || (kind === "webhook" && (namespace !== undefined || address === null)))
-    return { code: "check-backends" };
+  if (kind === "aggregated-api") return { code: "api-services" };
+  if (kind === "webhook" && (namespace !== undefined || address === null)) return { code: "check-backends" };
   if (namespace !== undefined) return { code: "secrets", namespace };
   if (kind === "etcd-member" && address === null) return { code: "other-host", host: null };
   if (kind === "webhook") return { code: "webhooks" };

@@ -16,7 +16,7 @@ import {
   type SlotFacts,
   isExpectedOrPresent,
 } from "../facts.ts";
-import { observeCluster } from "../observe.ts";
+import { observeCluster, readKeyAt, resolveFromKubeconfig } from "../observe.ts";
 
 /** Adds `kubeconfigs` to the facts of one node. */
 export function withKubeconfigEntries(facts: Facts, readings: Readings): Facts {
@@ -36,7 +36,18 @@ export function withKubeconfigEntries(facts: Facts, readings: Readings): Facts {
       readings,
     ),
   );
-  return { ...facts, kubeconfigs };
+  const known = new Set(files.map(formatAddress));
+  const withoutCertificate = facts.inventory.nodes
+    .flatMap(({ search }) => search?.files ?? [])
+    .filter((file) => !known.has(formatAddress(file)) && mayBeKubeconfig(file, readings))
+    .flatMap((file) => listEntries(file, [], readings))
+    .filter(({ hasOtherCredential, cluster }) => hasOtherCredential && cluster !== undefined);
+  return { ...facts, kubeconfigs: [...kubeconfigs, ...withoutCertificate] };
+}
+
+function mayBeKubeconfig(file: Address, readings: Readings): boolean {
+  const reading = readings.get(formatAddress(file));
+  return reading?.state === "present" && Buffer.from(reading.bytes).includes("contexts");
 }
 
 function listEntries(
@@ -50,6 +61,10 @@ function listEntries(
     slot: slots[0]?.slot.id ?? null,
     trusted: null,
     hasOtherCredential: false,
+    serverName: null,
+    contexts: [],
+    currentContext: null,
+    hasCurrentContext: false,
     isCurrent: false,
     isAlone: false,
   };
@@ -57,20 +72,28 @@ function listEntries(
   if (reading?.state !== "present") return [withoutUser];
   const kubeconfig = attempt(() => parseKubeconfig(reading.bytes));
   if (isAppError(kubeconfig) || kubeconfig.users.length === 0) return [withoutUser];
-  const { users, clusters } = kubeconfig;
+  const { users, clusters, contexts, currentContext = null } = kubeconfig;
   return users.map((user) => {
     const stored = slots.find((one) => isSlotOfUser(one, user));
     const name = stored?.cluster?.name ?? findClusterName(kubeconfig, user);
+    const cluster = clusters.find((one) => one.name === name);
+    const keyAt =
+      stored &&
+      user.certificate?.form === "embedded" &&
+      user.key?.form === "file" &&
+      resolveFromKubeconfig(file, user.key.path);
     return {
       file,
       name: user.name,
       slot: stored?.slot.id ?? null,
-      ...observeCluster(
-        reading.facts,
-        clusters.find((one) => one.name === name),
-        readings,
-      ),
+      ...observeCluster(reading.facts, cluster, readings),
       hasOtherCredential: user.other.length > 0,
+      serverName: cluster?.serverName ?? null,
+      ...(keyAt && { keyFile: keyAt }),
+      ...(keyAt && readings.has(formatAddress(keyAt)) && { key: readKeyAt(keyAt, readings) }),
+      contexts: contexts.filter((one) => one.user === user.name).map((one) => one.name),
+      currentContext,
+      hasCurrentContext: contexts.some((one) => one.name === currentContext),
       isCurrent: currentUser(kubeconfig) === user,
       isAlone: users.length === 1 && clusters.length === 1,
     };

@@ -63,7 +63,8 @@ export function hasOwnServer(facts: Facts, { cluster }: KubeconfigEntry): boolea
   return listServers(facts).some(({ host, port }) => host === server?.host && port === server.port);
 }
 
-const listServers = memoize(({ slots }: Facts) =>
+/** Returns the servers in the cluster's own kubeconfigs. */
+export const listServers = memoize(({ slots }: Facts) =>
   [...slots.values()].flatMap(({ slot, cluster }) =>
     (isIssued(slot) && slot.isAdopted !== true) || slot.isOwnerAdmin
       ? (tryParseEndpoint(cluster?.server ?? "") ?? [])

@@ -10,6 +10,7 @@ import { isSameAuthority } from "../certificates/issuer-checks.ts";
 import { findOriginalSlot, findUnreadableOriginal } from "../certificates/originals.ts";
 import type { Facts, KubeconfigEntry } from "../facts.ts";
 import { createFindingFactory } from "../finding-factory.ts";
+import { checkConnection } from "./connection.ts";
 import {
   type Relation,
   hasOwnServer,
@@ -74,13 +75,17 @@ export function withUserKubeconfigs(findings: readonly AnyFinding[], facts: Fact
   const outdated = new Set(
     findings.flatMap(({ code, address }) => (code === "ca-copy-outdated" ? formatAddress(address) : [])),
   );
+  const added = related.flatMap(({ entry, relation }) => checkEntry(facts, entry, relation));
+  const withKnownSigner = new Set(
+    added.flatMap(({ code, slot }) => (code === "kubeconfig-wrong-signer" ? [slot] : [])),
+  );
   return [
-    ...findings.flatMap((finding) => adaptToRelation(finding, relations.get(finding.slot ?? "") ?? "own")),
-    ...related
-      .flatMap(({ entry, relation }) => checkEntry(facts, entry, relation))
-      .filter(
-        ({ code, address }) => code !== "kubeconfig-rejects-server" || !outdated.has(formatAddress(address)),
-      ),
+    ...findings
+      .filter(({ code, slot }) => code !== "wrong-issuer" || !withKnownSigner.has(slot))
+      .flatMap((finding) => adaptToRelation(finding, relations.get(finding.slot ?? "") ?? "own")),
+    ...added.filter(
+      ({ code, address }) => code !== "kubeconfig-rejects-server" || !outdated.has(formatAddress(address)),
+    ),
   ];
 }
 
@@ -127,7 +132,7 @@ function checkEntry(facts: Facts, entry: KubeconfigEntry, relation: Relation): r
     return [report("kubeconfig-of-component", severity, { ...wrong, user })];
   const caPath = facts.authorities.get(`${file.node}/ca`)?.slot.certificate.path;
   if (file.kind !== "file" || caPath === undefined || cluster === undefined || !lacksValidCa(facts, entry))
-    return [];
+    return checkConnection(facts, entry);
   // A renewal corrects the CA of a copy.
   const isCopy = stored && (findOriginalSlot(facts, stored) ?? findUnreadableOriginal(facts, stored));
   if (isCopy && cluster.isEmbedded) return [];

@@ -11,18 +11,29 @@ import { isSameAuthority } from "../certificates/issuer-checks.ts";
 import { findOriginalSlot } from "../certificates/originals.ts";
 import { type Facts, type KubeconfigEntry, namedAuthority } from "../facts.ts";
 import { fatalCodes } from "../fatal-codes.ts";
+import { findMissingName, isConnectionFinding, lacksClientAuth, reachesApiServer } from "./connection.ts";
 import { isSignedByCluster, listClusterCas, listTrustedCas, relateToCluster } from "./relation.ts";
 import { findUserName } from "./user-credential.ts";
 import { getSubjectId } from "./user-kubeconfigs.ts";
 
 const connectionCodes: ReadonlySet<AnyFinding["code"]> = new Set([
-  "ca-copy-outdated",
-  "context-missing",
   "kubeconfig-of-older-cluster",
   "kubeconfig-rejects-server",
   "server-has-moved",
   "trusted-file-differs",
 ] as const);
+
+/** Checks whether the clients of a file already fail at the time `at`. */
+export function breaksClients(finding: AnyFinding, at: number): boolean {
+  const { code, params } = finding;
+  if (code === "ca-copy-outdated") return isExpired(params, at);
+  return (
+    (fatalCodes.has(code) && !("isUnlimited" in params)) ||
+    connectionCodes.has(code) ||
+    isConnectionFinding(finding) ||
+    code === "found-file-unusable"
+  );
+}
 
 /** Returns the verdicts. A kubeconfig fails only because of one of `findings`, which has the advice. */
 export function listKubeconfigVerdicts(
@@ -30,9 +41,7 @@ export function listKubeconfigVerdicts(
   findings: readonly AnyFinding[],
 ): readonly KubeconfigVerdict[] {
   const bySlot = groupBy(findings, ({ slot }) => slot ?? "");
-  const outdated = findings.filter(
-    ({ code, params }) => code === "ca-copy-outdated" && isExpired(params, facts.at),
-  );
+  const outdated = findings.filter(({ code }) => code === "ca-copy-outdated");
   return (facts.kubeconfigs ?? []).map((entry) => {
     const stored = facts.slots.get(entry.slot ?? "");
     const leaf = stored?.certificate.state === "present" ? stored.certificate.value.leaf : null;
@@ -68,10 +77,9 @@ function decide(
 ): Pick<KubeconfigVerdict, "verdict" | "finding"> {
   if (relateToCluster(facts, entry) === "other") return { verdict: "other-cluster", finding: null };
   const failure = findings.find(
-    ({ code, params }) =>
-      (fatalCodes.has(code) && !("isUnlimited" in params)) ||
-      connectionCodes.has(code) ||
-      (code === "credential-without-certificate" && !entry.hasOtherCredential),
+    (one) =>
+      breaksClients(one, facts.at) ||
+      (one.code === "credential-without-certificate" && !entry.hasOtherCredential),
   );
   if (failure === undefined)
     return { verdict: isVerified(facts, entry) ? "works" : "unknown", finding: null };
@@ -81,7 +89,9 @@ function decide(
 /** Checks whether the files show that both ends accept each other. Only the API server can validate a token. */
 function isVerified(facts: Facts, entry: KubeconfigEntry): boolean {
   const stored = facts.slots.get(entry.slot ?? "");
-  if (stored?.key.state !== "present" || !isSignedByCluster(facts, stored)) return false;
+  if (stored === undefined || (entry.key ?? stored.key).state !== "present") return false;
+  if (!isSignedByCluster(facts, stored) || lacksClientAuth(stored) || !entry.hasCurrentContext) return false;
+  if (!reachesApiServer(facts, entry) || findMissingName(facts, entry) !== null) return false;
   return listTrustedCas(entry).some(
     (one) =>
       !isExpired(one, facts.at) &&

@@ -509,6 +509,8 @@ export type DiagnosisStep =
   | { readonly code: "secrets"; readonly namespace: string }
   /** Compares the certificates of webhooks and aggregated APIs with their `caBundle`. */
   | { readonly code: "check-backends" }
+  /** Runs the command of `check-backends` for an aggregated API. */
+  | { readonly code: "api-services" }
   | { readonly code: "webhooks" }
   | { readonly code: "oldest-pods" }
   | { readonly code: "nodes" }

@@ -8,13 +8,14 @@ import type { NextStep } from "../../model/checks/next-step.ts";
 function isBlocking({ code, params, slot }: AnyFinding, facts: Facts): boolean {
   // A CA key may be encrypted on purpose. If a renewal needs it, the refusal advises decrypting it.
   if (code === "key-encrypted") return !facts.authorities.has(slot ?? "");
-  if (code === "context-missing") return params.context !== "";
+  if (code === "context-missing") return params.context !== "" && params.isOptional !== true;
   return code === "server-has-moved" || code === "leaf-not-first";
 }
 
 function canWait(finding: AnyFinding): boolean {
   const { code, params } = finding;
   if (isWrongKubeconfig(finding)) return isReplaceable(finding.params);
+  if (code === "context-missing") return params.context !== "";
   if (code === "ca-copy-outdated") return !["edit", "restart-plugin"].includes(params.update.code);
   return [
     "mode-too-open",

@@ -2,6 +2,7 @@
 import { listDamagedFiles } from "../../checks/certificates/damaged-files.ts";
 import { isAboutFoundFile } from "../../checks/certificates/found-file-checks.ts";
 import type { Facts } from "../../checks/facts.ts";
+import { isConnectionFinding } from "../../checks/kubeconfigs/connection.ts";
 import { isWrongKubeconfig } from "../../checks/kubeconfigs/user-kubeconfigs.ts";
 import { isEtcdFull } from "../../checks/nodes/api-outage.ts";
 import { isPermissionFinding } from "../../checks/unreadable.ts";
@@ -59,7 +60,7 @@ function deferredStep(facts: Facts | null, findings: readonly AnyFinding[]): Nex
     resolve(findings.find((finding) => isAboutFoundFile(finding, facts))) ??
     resolve(findings.find(({ code }) => code === "kubelet-self-signed")) ??
     resolve(findings.find(({ code }) => code === "health-unknown")) ??
-    resolve(findings.find((one) => isWrongKubeconfig(one) || isDueUser(one)))
+    resolve(findings.find((one) => isWrongKubeconfig(one) || isConnectionFinding(one) || isDueUser(one)))
   );
 }
 

@@ -127,13 +127,8 @@ const commands: Commands = {
   listeners: () => "ss -lntp",
   secrets: ({ namespace }, context) =>
     `${kubectl(context)} -n ${shellQuote(namespace)} get secrets -o yaml | ${plainTool("inspect -")}`,
-  "check-backends": (_, { tool, root, admin }) => {
-    if (tool.isCluster) return tool("verify");
-    if (tool.kubectlOptions.length > 0) return tool("check");
-    return plainTool(
-      `check ${flags.kubeconfig} ${admin === undefined ? "~/.kube/config" : shellQuote(belowRoot(root, admin))}`,
-    );
-  },
+  "check-backends": (_, context) => checkBackendsCommand(context),
+  "api-services": (_, context) => checkBackendsCommand(context),
   webhooks: (_, context) =>
     `${kubectl(context)} get validatingwebhookconfigurations,mutatingwebhookconfigurations`,
   "oldest-pods": (_, context) => `${kubectl(context)} get pods -A --sort-by=.status.startTime`,
@@ -237,4 +232,12 @@ function faultCommand(
 /** `init` fails if the cluster file exists, and the renewal then uses that file. */
 function renewalCommand(renewal: Renewal, tool: Tool): string {
   return renewalCommands(renewal, tool).join("; ");
+}
+
+function checkBackendsCommand({ tool, root, admin }: StepContext): string {
+  if (tool.isCluster) return tool("verify");
+  if (tool.kubectlOptions.length > 0) return tool("check");
+  return plainTool(
+    `check ${flags.kubeconfig} ${admin === undefined ? "~/.kube/config" : shellQuote(belowRoot(root, admin))}`,
+  );
 }

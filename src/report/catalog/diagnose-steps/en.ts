@@ -65,7 +65,7 @@ export const stepNotesEn: StepNotes = {
   "other-host": ({ host }) =>
     host === null
       ? "on each control-plane node other than this one: checks its certificates and logs"
-      : `on ${host}, if it is one of your nodes: checks its certificates and logs`,
+      : `on ${host}, if it is one of your nodes: checks its certificates and logs. Pass it this log as well, because that node may not have logged the error`,
   address: ({ address }) =>
     `shows the pod or node that has the address ${address}; no output means that the address is outside the cluster`,
   copies: () =>
@@ -114,6 +114,8 @@ export const stepNotesEn: StepNotes = {
   listeners: () =>
     "first identify the process that serves the certificate. This command lists the listening processes on this node",
   secrets: ({ namespace }) => `shows the certificates in the Secrets of namespace ${namespace}`,
+  "api-services": () =>
+    "compares the certificate of each aggregated API with its caBundle, and suggests a repair command",
   "check-backends": () =>
     "compares the certificate of each webhook and aggregated API with its caBundle, and shows the repair command",
   "next-step": () => "resolves the problem that the check of the files has found",
@@ -166,7 +168,7 @@ export const stepNotesEn: StepNotes = {
   "renew-there": ({ host }) =>
     `on a control-plane node: ${host} presents the wrong certificate. This command issues a separate certificate to each etcd member over SSH`,
   kubeconfig: ({ to }) =>
-    `replaces ${to} with this cluster's admin.conf, and keeps the old file with the suffix .old`,
+    `replaces ${to} with this cluster's admin kubeconfig, and keeps the old file with the suffix .old`,
   "restart-platform": () => "restarts the component, which loads its certificate only at startup",
   mesh: () =>
     "shows the certificates of the mesh's API server. To renew them, follow the mesh's runbook (restart order: etcd, hosted-apiserver, ckube-remote, istiod)",

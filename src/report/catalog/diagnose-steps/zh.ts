@@ -55,7 +55,7 @@ export const stepNotesZh: StepNotes = {
   "other-host": ({ host }) =>
     host === null
       ? "在本节点以外的各控制平面节点上执行：检查其证书和日志"
-      : `如果 ${host} 是你的节点，请在它上面执行：检查其证书和日志`,
+      : `如果 ${host} 是你的节点，请在它上面执行：检查其证书和日志。该节点可能没有记录此错误，因此请同时传入这份日志`,
   address: ({ address }) => `查看地址 ${address} 属于哪个 Pod 或节点；没有输出表示它在集群之外`,
   copies: () =>
     "列出保存了 etcd CA 或客户端证书的 Secret：请更新该客户端挂载的那个；如果没有，请更新客户端所在主机上的证书文件。之后重启该客户端",
@@ -97,6 +97,7 @@ export const stepNotesZh: StepNotes = {
     `${isOnWriter === true ? "在产生这行日志的主机或 Pod 中执行：" : ""}查看 ${target} 使用的证书：何时到期、包含哪些名称、由谁签发`,
   listeners: () => "先确定提供该证书的进程；这条命令列出本节点上的监听进程",
   secrets: ({ namespace }) => `查看命名空间 ${namespace} 的 Secret 中保存的证书`,
+  "api-services": () => "将各聚合 API 的证书与其 caBundle 比较，并给出 repair 命令",
   "check-backends": () => "将各 Webhook 和聚合 API 的证书与其 caBundle 比较，并给出 repair 命令",
   "next-step": () => "解决检查文件时发现的问题",
   webhooks: () => "列出准入 Webhook；被拒绝的证书由其中某个 Webhook 的 Service 提供",
@@ -140,7 +141,7 @@ export const stepNotesZh: StepNotes = {
     isMeant ? "读取完整的同一段日志" : `原因不在本节点的证书：查看 ${unit} 最后的日志`,
   "renew-there": ({ host }) =>
     `在控制平面节点上执行：${host} 使用了错误的证书；通过 SSH 为 etcd 的每个成员签发单独的证书`,
-  kubeconfig: ({ to }) => `用本集群的 admin.conf 替换 ${to}；原文件保留为 .old`,
+  kubeconfig: ({ to }) => `用本集群的管理员 kubeconfig 替换 ${to}；原文件保留为 .old`,
   "restart-platform": () => "重启该组件：它只在启动时加载证书",
   mesh: () =>
     "查看网格 API 服务器的证书；续期请按网格自己的手册，依次重启 etcd、hosted-apiserver、ckube-remote、istiod",

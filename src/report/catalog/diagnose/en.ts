@@ -213,6 +213,9 @@ const findingWords: Partial<Readonly<Record<FindingCode, string>>> = {
   "kubeconfig-authority-differs": "the kubeconfig has no valid certificate of the CA on this node",
   "kubeconfig-of-older-cluster": "the kubeconfig has this cluster's address, but another CA",
   "kubeconfig-of-component": "the current context uses the client certificate of a component",
+  "kubeconfig-wrong-server-name": "the server name is not in the API server's certificate",
+  "kubeconfig-without-client-auth": "the client certificate lacks clientAuth",
+  "kubeconfig-wrong-signer": "the client certificate is not signed by the cluster CA",
   "kubeconfig-rejects-server": "the kubeconfig has no valid certificate of this cluster's CA",
   "san-missing": "subject alternative names are missing",
   "subject-equals-issuer": "the subject equals the CA's subject",
@@ -408,6 +411,7 @@ export const diagnoseEn = {
   orderInPods: "Order: restart etcd and the API server, then their clients",
   order:
     "Order: restart kubelet (if down), etcd, kube-apiserver, kube-scheduler, then kube-controller-manager",
+  unknownFileImpact: "any program that uses the affected files can fail",
   otherHarms: (count: number) => `and ${count} other ${count === 1 ? "effect" : "effects"}`,
   others: (count: number) => `${count} more`,
   colon: ": ",

@@ -50,6 +50,9 @@ const findingWords: Partial<Readonly<Record<FindingCode, string>>> = {
   "kubeconfig-authority-differs": "没有本节点 CA 的有效证书",
   "kubeconfig-of-older-cluster": "地址属于本集群，但 CA 不同",
   "kubeconfig-of-component": "当前上下文使用了组件的客户端证书",
+  "kubeconfig-wrong-server-name": "服务器名称不在 API 服务器的证书中",
+  "kubeconfig-without-client-auth": "客户端证书缺少 clientAuth",
+  "kubeconfig-wrong-signer": "客户端证书不是由集群 CA 签发的",
   "kubeconfig-rejects-server": "没有本集群 CA 的有效证书",
   "san-missing": "缺少主体备用名称（SAN）",
   "subject-equals-issuer": "主题与 CA 的主题相同",
@@ -338,6 +341,7 @@ export const diagnoseZh: typeof diagnoseEn = {
   orderInPods: "顺序：先重启 etcd 和 API 服务器，再重启它们的客户端",
   order:
     "顺序：依次重启 kubelet（若已停止）、etcd、kube-apiserver、kube-scheduler，最后 kube-controller-manager",
+  unknownFileImpact: "使用相关文件的程序都可能出错",
   otherHarms: (count) => `另有 ${count} 项影响`,
   others: (count) => `另有 ${count} 项`,
   colon: "：",

@@ -61,6 +61,11 @@ export const kubeconfigsAdvice = {
       ...adviseWrongKubeconfig(params),
     ],
     "kubeconfig-of-component": ({ params }) => adviseWrongKubeconfig(params),
+    "kubeconfig-wrong-server-name": ({ params: { path, host } }) => [
+      note("correct-server-name", { path, host }),
+    ],
+    "kubeconfig-without-client-auth": ({ params: { path } }) => [note("issue-user-kubeconfig", { path })],
+    "kubeconfig-wrong-signer": ({ params: { path } }) => [note("issue-user-kubeconfig", { path })],
     "kubeconfig-rejects-server": ({ params }) => [
       shell("embed-cluster-ca", embedCaCommand(params, params.caPath)),
     ],

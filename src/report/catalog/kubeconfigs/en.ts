@@ -59,6 +59,26 @@ export const kubeconfigsWords = {
       message: ({ params }) =>
         `${params.path} authenticates as ${params.user}, so most kubectl commands are forbidden`,
     },
+    "kubeconfig-wrong-server-name": {
+      meaning: "A user's kubeconfig reaches the API server under a name that the server's certificate lacks.",
+      message: ({ params }) =>
+        `${params.path} expects the name ${params.host}, which is not in the API server's certificate; clients that use this kubeconfig reject the API server`,
+      actions: {
+        "correct-server-name": (p: Texts<"path" | "host">) =>
+          `in ${p.path}, replace ${p.host} with the server address of the admin kubeconfig, then restart any program that has loaded the file`,
+      },
+    },
+    "kubeconfig-without-client-auth": {
+      meaning: "The client certificate in a user's kubeconfig lacks the clientAuth extended key usage.",
+      message: ({ params }) =>
+        `the client certificate of ${params.path} lacks the clientAuth extended key usage; the API server rejects it`,
+    },
+    "kubeconfig-wrong-signer": {
+      meaning:
+        "The client certificate in a user's kubeconfig is signed by another CA of the cluster, such as etcd's.",
+      message: ({ params }) =>
+        `the client certificate of ${params.path} is signed by ${params.authority} instead of the cluster CA; the API server rejects it`,
+    },
     "kubeconfig-rejects-server": {
       meaning: "A user's kubeconfig for this cluster has no valid certificate of the cluster CA.",
       message: ({ params }) =>

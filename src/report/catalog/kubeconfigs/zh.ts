@@ -49,6 +49,24 @@ export const kubeconfigsWords: Translation<typeof englishWords> = {
       meaning: "用户的默认 kubeconfig 以节点或控制平面组件的身份认证。",
       message: ({ params }) => `${params.path} 以 ${params.user} 的身份认证，因此大多数 kubectl 命令会被拒绝`,
     },
+    "kubeconfig-wrong-server-name": {
+      meaning: "用户的 kubeconfig 访问 API 服务器所用的名称不在其证书中。",
+      message: ({ params }) =>
+        `${params.path} 要求的名称 ${params.host} 不在 API 服务器的证书中，使用它的客户端会拒绝 API 服务器`,
+      actions: {
+        "correct-server-name": (p) =>
+          `在 ${p.path} 中把 ${p.host} 改为管理员 kubeconfig 中的服务器地址，然后重启已加载该文件的程序`,
+      },
+    },
+    "kubeconfig-without-client-auth": {
+      meaning: "用户 kubeconfig 中的客户端证书缺少 clientAuth 扩展密钥用途。",
+      message: ({ params }) => `${params.path} 的客户端证书缺少 clientAuth 扩展密钥用途，API 服务器会拒绝它`,
+    },
+    "kubeconfig-wrong-signer": {
+      meaning: "用户 kubeconfig 中的客户端证书由本集群的其他 CA（如 etcd 的 CA）签发。",
+      message: ({ params }) =>
+        `${params.path} 的客户端证书由 ${params.authority} 而非集群 CA 签发，API 服务器会拒绝它`,
+    },
     "kubeconfig-rejects-server": {
       meaning: "用户用于本集群的 kubeconfig 中没有集群 CA 的有效证书。",
       message: ({ params }) => `${params.path} 中没有本集群 CA 的有效证书，使用它的客户端会拒绝 API 服务器`,

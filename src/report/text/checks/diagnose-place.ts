@@ -22,6 +22,7 @@ const toolSteps: ReadonlySet<DiagnosisStep["code"]> = new Set([
   "verify-there",
   "renew-there",
   "compare-nodes",
+  "api-services",
   "check-backends",
   "migrate-kubelets",
   "next-step",

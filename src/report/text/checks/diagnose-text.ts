@@ -262,14 +262,16 @@ function wholeLines(diagnosis: Diagnosis, context: Context): readonly string[] {
     ...fileLines(diagnosis, context),
     ...labelled(labels.why, evidenceLines(diagnosis, context), context),
     ...labelled(labels.fix, fix === null ? [] : [fix], context),
-    ...(harms.length > 0 ? labelled(labels.harms, [list(harmsShown(harms, messages))], context) : []),
+    ...(harms.length > 0 ? labelled(labels.harms, [list(harmsShown(diagnosis, messages))], context) : []),
     ...(spares.length > 0
       ? labelled(labels.spares, [list(spares.map((one) => messages.spares[one]))], context)
       : []),
   ];
 }
 
-function harmsShown(harms: Diagnosis["harms"], messages: DiagnoseMessages): readonly string[] {
+function harmsShown({ harms, evidence }: Diagnosis, messages: DiagnoseMessages): readonly string[] {
+  if (harms[0] === "unknown" && !evidence.some(({ code }) => code === "log"))
+    return [messages.unknownFileImpact];
   const rest = harms.length > maxHarms ? [messages.otherHarms(harms.length - maxHarms)] : [];
   return [...harms.slice(0, maxHarms).map((harm) => messages.harms[harm]), ...rest];
 }

@@ -1,6 +1,7 @@
 // Renders the one-screen overview that `perennial` prints without a command.
 import { isCoverageGap } from "../../../core/checks/coverage-gaps.ts";
 import { sortImpacts } from "../../../core/checks/diagnose/impact.ts";
+import { breaksClients } from "../../../core/checks/kubeconfigs/verdicts.ts";
 import type { CheckResult } from "../../../core/model/checks/check.ts";
 import type { Diagnosis } from "../../../core/model/checks/diagnosis.ts";
 import { cliMessages } from "../../cli-messages.ts";
@@ -95,9 +96,7 @@ export function renderOverview(
       ),
     ),
     ...shown,
-    ...impactLines(situation, meaning, result.runsWorkloads === true).map((line) =>
-      wrapText(line, width, "  "),
-    ),
+    ...impactLines(situation, meaning, result).map((line) => wrapText(line, width, "  ")),
     "",
     ...(situation.isWorker ? [wrapText(messages.bare.worker, width, "  ")] : []),
     ...nextStepLines(situation.next, context, options.lang, width),
@@ -116,16 +115,19 @@ export function renderOverview(
 function impactLines(
   situation: RecoveryInput,
   messages: DiagnoseMessages,
-  isInPods: boolean,
+  { at, runsWorkloads: isInPods }: CheckResult,
 ): readonly string[] {
   const { diagnoses } = situation;
   const nonClockDiagnoses = diagnoses.filter(({ cause }) => cause !== "clock-wrong");
   if (diagnoses.length === 0) return [];
+  const isOnlyExpiring =
+    nonClockDiagnoses.every(({ cause }) => cause === "certificate-expiring") &&
+    !situation.findings.some((one) => one.severity !== "info" && breaksClients(one, at));
   const impacts = sortImpacts(nonClockDiagnoses.flatMap((one) => one.harms)).filter(
-    (impact) => impact !== "unknown",
+    (impact) => impact !== "unknown" && (impact !== "soon" || isOnlyExpiring),
   );
   const unaffected = [...new Set(nonClockDiagnoses.flatMap((one) => one.spares))].filter(
-    (one) => one !== "now" || impacts.length === 1,
+    (one) => one !== "now" || isOnlyExpiring,
   );
   const more = impacts.length > maxHarms ? [messages.otherHarms(impacts.length - maxHarms)] : [];
   const list = (words: readonly string[]): string => words.join(messages.separator);
@@ -138,7 +140,9 @@ function impactLines(
             list([...impacts.slice(0, maxHarms).map((impact) => messages.harms[impact]), ...more]),
           ),
         ]
-      : []),
+      : nonClockDiagnoses.some(({ certificates }) => certificates.length > 0)
+        ? [messages.harmed(messages.unknownFileImpact)]
+        : []),
     ...(unaffected.length > 0
       ? [messages.unharmed(list(unaffected.map((one) => messages.spares[one])))]
       : []),
