@@ -4,8 +4,8 @@ title: kubeasz
 extends: units
 recognise:
   all: [/etc/kubernetes/ssl/ca.pem]
-  # A worker has only the second file, which configures its proxy for the API servers.
-  any: [/etc/kubernetes/ssl/aggregator-proxy.pem, /etc/kube-lb/conf/kube-lb.conf]
+  # A worker has only the last file, which configures its proxy for the API servers.
+  any: [/etc/kubernetes/ssl/aggregator-proxy.pem, /etc/kubernetes/ssl/aggregator-proxy-key.pem, /etc/kube-lb/conf/kube-lb.conf]
   none: [/etc/kubernetes/manifests/kube-apiserver.yaml]
 
 certificates:

@@ -137,7 +137,7 @@ kubeconfigs:
     authority: ca
     role: kubelet
     commonNames: ["system:node:{node}"]
-    organizations: []
+    organizations: [["system:nodes"]]
     flags: { of: kubelet, certificate: kubeconfig }
   - name: proxy.conf
     path: "{kubernetesDir}/kube-proxy.kubeconfig"

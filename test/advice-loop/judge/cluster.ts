@@ -22,10 +22,13 @@ export function createJudge(healthy: readonly Tree[]): (trees: readonly Tree[]) 
   const [tokenKey] = healthy.flatMap(({ root, layout: { serviceAccount } }) =>
     serviceAccount ? (parsePublicKey(readText(root, serviceAccount.publicKey)) ?? []) : [],
   );
+  // The only API server publishes its front proxy's CA itself, so no other node depends on that key.
+  const hasTwins = healthy.filter(({ layout }) => layout.isWorker !== true).length > 1;
+  const fixed = new Map([...original].filter(([name]) => hasTwins || name !== "front-proxy-ca"));
   return (trees) => {
     // A single node may adopt new keys. In a cluster, a repair must keep those that the other nodes and the pods trust.
-    const shared = trees.length > 1 ? { authorities: original, tokenKey } : undefined;
-    const authorities = shared?.authorities ?? new Map(readAuthorities(trees));
+    const shared = trees.length > 1 ? { authorities: fixed, tokenKey } : undefined;
+    const authorities = new Map([...readAuthorities(trees), ...(shared?.authorities ?? [])]);
     const verdicts = trees.map(({ root, layout }, index) =>
       judge(root, layout, { shared, found: search(root, authorities, known[index]!) }),
     );

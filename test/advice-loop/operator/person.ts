@@ -96,6 +96,18 @@ function listLost(situation: Situation, named: unknown): readonly string[] {
   return paths.every((path) => isLost(path, situation) || isOfLostPair(path)) ? paths : [];
 }
 
+/** Returns the named files that are wrong on the node, unless most nodes have the right content of one. */
+function listDisputed(situation: Situation): readonly string[] {
+  const { site, sites, backup } = situation;
+  const wrong = listReplaced(situation);
+  const isEvident = (path: string): boolean =>
+    isMostCommon(
+      backup.get(path) ?? "",
+      sites.flatMap(({ root }) => readText(root, path) ?? []),
+    );
+  return wrong.some((path) => listSharedFiles(site).includes(path) && isEvident(path)) ? [] : wrong;
+}
+
 /** Returns the CAs of a node whose key none of `sites` has. */
 function listKeyless({ site, sites }: Pick<Situation, "site" | "sites">): readonly Authority[] {
   const held = sites.flatMap(({ root, layout }) =>
@@ -185,7 +197,11 @@ function listUnknownFiles(situation: Situation): readonly string[] {
 
 const inputs: Readonly<Record<string, Input>> = {
   /** A CA certificate or a signing key of which the node has no copy. */
-  "restore-lost-files": { needs: (one) => listLost(one, one.action.params["files"]), outcome: "restored" },
+  "restore-lost-files": {
+    needs: (one) =>
+      one.action.params["isDisputed"] ? listDisputed(one) : listLost(one, one.action.params["files"]),
+    outcome: "restored",
+  },
   /** The same, for a CA certificate that was recreated under another name. */
   "restore-old-ca": { needs: (one) => listLost(one, one.action.params["path"]), outcome: "restored" },
   /** Whether a CA was replaced on purpose. If it is the original, the person continues with the next action. */
@@ -304,6 +320,7 @@ export function takeBackup(site: Site): Backup {
   const { root, layout } = site;
   const paths = [
     ...listSharedFiles(site),
+    ...(layout.serviceAccount ? [layout.serviceAccount.publicKey] : []),
     ...layout.authorities.flatMap(({ copies = [] }) => copies),
     ...Object.values(layout.components),
     ...Object.values(layout.unlisted?.anchors ?? {}),

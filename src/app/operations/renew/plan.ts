@@ -10,7 +10,10 @@ import type { ClusterPlanInput } from "../../../core/plan/common/arrange.ts";
 import { isNamed } from "../../../core/plan/common/named.ts";
 import { refuseUnreachableNode } from "../../../core/plan/common/plan-nodes.ts";
 import { hasChanges } from "../../../core/plan/common/steps.ts";
-import { matchSignedCertificates } from "../../../core/plan/external-ca/match-signed-certificates.ts";
+import {
+  adoptRequested,
+  matchSignedCertificates,
+} from "../../../core/plan/external-ca/match-signed-certificates.ts";
 import { type PlanFrame, buildPlan } from "../../../core/plan/renew/build.ts";
 import {
   refuseShortLifetimes,
@@ -108,7 +111,8 @@ export interface DraftedPlan {
  */
 export async function planFrom(snapshot: SnapshotWithFacts, choices: PlanChoices): Promise<DraftedPlan> {
   const { target, signed, nodes } = snapshot;
-  const facts = await withoutUnwritableCopies(snapshot, choices.request);
+  const stored = await withoutUnwritableCopies(snapshot, choices.request);
+  const facts = signed ? adoptRequested(stored, signed) : stored;
   const frame = { ...buildFrame(snapshot, choices), forced: choices.forced };
   const pairing = signed && matchSignedCertificates(facts, signed, choices.request);
   const request = withConfiguredValidity(choices.request, snapshot);

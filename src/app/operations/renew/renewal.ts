@@ -105,7 +105,7 @@ async function refuseMovedNodes(snapshot: Snapshot, plan: Plan): Promise<void> {
 
 /** Returns false if the plan replaces every certificate that has a problem, so that remote nodes need not be read again. */
 function mayLeaveProblems(snapshot: Snapshot, plan: Plan): boolean {
-  if (snapshot.target.kind === "node") return true;
+  if (snapshot.target.kind === "node" || snapshot.nodes.every(({ place }) => place.isLocal)) return true;
   const replaced = replacedSlots(plan);
   return evaluateSnapshot(snapshot, plan.request.withinSeconds * 1000).findings.some(
     (finding) =>

@@ -22,9 +22,11 @@ export function findAddressChanges(facts: Facts, node: string): readonly (readon
   if (advertised === undefined) return [];
   const today = new Set(flagged([...facts.slots.values()]));
   const etcd = own.filter(({ slot }) => slot.name === "etcd-server" || slot.name === "etcd-peer");
-  const names = etcd.flatMap(({ certificate }) =>
-    certificate.state === "present" ? subjectAltNames(certificate.value.leaf) : [],
-  );
+  const names = etcd.flatMap(({ slot, certificate }) => {
+    const all = certificate.state === "present" ? subjectAltNames(certificate.value.leaf) : [];
+    // Other installers add the addresses of all members, whose flags may not have been read.
+    return slot.isOutsideKubeadm && all.some(({ value }) => value === advertised.value) ? [] : all;
+  });
   return names.flatMap(({ kind, value }) => {
     const isFormer = kind === "ip" && !today.has(value) && !isLoopback(value);
     return isFormer ? [[value.toLowerCase(), advertised.value] as const] : [];

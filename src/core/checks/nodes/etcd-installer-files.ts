@@ -1,5 +1,6 @@
 // Relates the etcd certificates that Kubespray and KubeKey store under the same path on several nodes. Pure.
 // Kubespray overwrites a file that differs from the first etcd host's, so a copy that is not renewed later replaces the renewed file.
+import type { Address } from "../../model/address.ts";
 import type { CertificateSlot } from "../../model/pki/inventory.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
@@ -57,6 +58,23 @@ export function findInstallerCopy(facts: Facts, lost: SlotFacts): SlotFacts | un
     )
     .filter(({ copy, leaf }) => isSignedBy(leaf, ca) && hasMatchingKey(leaf, copy.key))
     .toSorted((a, b) => b.leaf.notAfter - a.leaf.notAfter)[0]?.copy;
+}
+
+/** Returns the intact pair of which a file is a copy, if the file's node has the CA key and so may receive that pair. */
+export function findInstallerOriginal(facts: Facts, { node, path }: Address): SlotFacts | undefined {
+  const owner = parseInstallerPath(path)?.node;
+  return [...facts.slots.values()].find(({ slot, certificate, key }) => {
+    if (slot.node !== owner || certificatePath(slot) !== path || certificate.state !== "present")
+      return false;
+    const { leaf } = certificate.value;
+    const ca = facts.authorities.get(`${node}/${slot.authority ?? ""}`);
+    return (
+      ca?.signing != null &&
+      hasMatchingKey(ca.signing, ca.key) &&
+      isSignedBy(leaf, ca.signing) &&
+      hasMatchingKey(leaf, key)
+    );
+  });
 }
 
 function asShared(facts: Facts, one: SlotFacts, used: readonly SlotFacts[]): SlotFacts | null {

@@ -70,8 +70,8 @@ export type NextStep = {
     | { readonly code: "use-control-plane"; readonly isDue: boolean }
     | ({ readonly code: "change-address" } & MoveAdvice)
     | RepairFilesStep
-    /** These files cannot be recreated, and no node that was read has a usable copy. */
-    | { readonly code: "restore-lost-files"; readonly files: readonly NodeFile[] }
+    /** These files cannot be recreated, and no node that was read has a usable copy, or the nodes disagree (`isDisputed`). */
+    | { readonly code: "restore-lost-files"; readonly files: readonly NodeFile[]; readonly isDisputed?: true }
     | { readonly code: "resolve-refusals"; readonly renewal: Renewal; readonly refusals: readonly Refusal[] }
     /** This finding has to be resolved first. */
     | { readonly code: "resolve-finding"; readonly finding: AnyFinding }

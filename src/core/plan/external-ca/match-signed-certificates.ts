@@ -1,4 +1,6 @@
 // Matches certificates signed by an external CA to the pending CSRs by public key, regardless of file names, and validates them.
+import { adoptNamed } from "../../checks/certificates/adoption.ts";
+import { hasMatchingKey } from "../../checks/certificates/issuer-checks.ts";
 import { type Facts, type ObjectFacts, type SlotFacts, findSigningAuthority } from "../../checks/facts.ts";
 import { type NodeName, formatAddress } from "../../model/address.ts";
 import { type AppError, isAppError, attempt } from "../../model/errors.ts";
@@ -433,4 +435,16 @@ function chainRefusals(
       reason: makeReason("with-subject", { subject: name, cause: makeReason(result.reason) }),
     },
   ];
+}
+
+/** Marks the certificates that `csr generate` was given by name as renewable. A pending key, or a new certificate for the current key, shows that. */
+export function adoptRequested(facts: Facts, { files, pending }: SignedInput): Facts {
+  const signed = distinct(files).map(({ certificate }) => certificate);
+  const withKeptKey = [...facts.slots.values()].filter(({ key }) =>
+    signed.some((one) => hasMatchingKey(one, key)),
+  );
+  return adoptNamed(facts, [
+    ...pending.map(({ record }) => record.slot),
+    ...withKeptKey.map(({ slot }) => slot.id),
+  ]);
 }

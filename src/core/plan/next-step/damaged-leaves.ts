@@ -3,11 +3,11 @@
 import { hasMatchingKey } from "../../checks/certificates/issuer-checks.ts";
 import { isDirectory } from "../../checks/certificates/truncated-certificate.ts";
 import type { Facts, SlotFacts } from "../../checks/facts.ts";
-import { findInstallerCopy } from "../../checks/nodes/etcd-installer-files.ts";
+import { findInstallerCopy, findInstallerOriginal } from "../../checks/nodes/etcd-installer-files.ts";
 import { isWorkersOnly } from "../../checks/obstacle.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { FileRepair, NodeFile } from "../../model/checks/next-step.ts";
-import { distinctBy } from "../../model/distinct.ts";
+import { distinct, distinctBy } from "../../model/distinct.ts";
 import { isIssued } from "../../model/pki/inventory.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
 import { type Planner, renewalOfDue } from "./trial-renewal.ts";
@@ -72,6 +72,24 @@ function copyFromOtherNode(facts: Facts, id: string, file: NodeFile): readonly F
   if (hasMatchingKey(source.certificate.value.leaf, lost.key)) return [certificate];
   const key = { file: { ...file, path: holder.key.path }, from: { node, path } };
   return [{ code: "copy", ...key, isPrivate: true, exists: lost.key.state !== "missing" }, certificate];
+}
+
+/** Returns the repairs that replace an installer's damaged copies with the pairs of the nodes that they belong to. */
+export function repairInstallerCopies(facts: Facts, findings: readonly AnyFinding[]): readonly FileRepair[] {
+  return findings.flatMap(({ code, params, node, address }) => {
+    if (code !== "found-file-unusable" || params.fault !== "damaged") return [];
+    const { key } = findInstallerOriginal(facts, address) ?? {};
+    if (key?.state !== "present") return [];
+    const source = key.value.address;
+    const keys = facts.inventory.nodes.find((one) => one.node === node)?.search?.keys ?? [];
+    return distinct([source.path, address.path]).map((path): FileRepair => ({
+      code: "copy",
+      file: { node, path },
+      from: { node: source.node, path },
+      isPrivate: path === source.path,
+      exists: path === address.path || keys.includes(path),
+    }));
+  });
 }
 
 /** Returns the missing certificates that a refusal gives up on. A CSR needs the old certificate as its template. */

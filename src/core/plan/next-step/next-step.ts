@@ -22,6 +22,7 @@ export function nextStep(situation: Situation): NextStep {
   const findings = urgent.filter(({ isInCluster }) => isInCluster !== true);
   const blocked =
     blockingStep(findings) ??
+    renamedAuthorityStep(findings) ??
     catchUpStep(situation.facts, findings) ??
     missingChangeStep(situation.facts, findings) ??
     outageStep(situation);
@@ -84,9 +85,15 @@ function blockingStep(findings: readonly AnyFinding[]): NextStep | null {
       ),
     ) ??
     (own === undefined ? null : { code: "resume", needsProbe: own.params.needsProbe === true }) ??
-    // A renewal under a renamed CA would sign certificates that the other nodes reject.
-    withCode("run-unfinished", "journal-unreadable", "authority-renamed")
+    withCode("run-unfinished", "journal-unreadable")
   );
+}
+
+/** A renewal under a renamed CA would sign certificates that the other nodes reject. Returns null if the nodes differ, because a repair then comes first. */
+function renamedAuthorityStep(findings: readonly AnyFinding[]): NextStep | null {
+  const differs = (ca: string): boolean =>
+    findings.some(({ code, name }) => code === "authority-differs-between-nodes" && name === ca);
+  return resolve(findings.find(({ code, name }) => code === "authority-renamed" && !differs(name)));
 }
 
 /**

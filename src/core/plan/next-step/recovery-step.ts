@@ -10,6 +10,7 @@ import { repairSharedFiles, replacedAuthorities } from "../renew/shared-file-rep
 import { repairAnchors } from "./anchor-repairs.ts";
 import { listLostForRestarts } from "./damage-steps.ts";
 import { classifyDamagedLeaves } from "./damaged-leaves.ts";
+import { findDispute } from "./disputed-files.ts";
 import { copyRenewedAuthorities } from "./missed-ca-renewal.ts";
 import {
   candidates,
@@ -38,6 +39,8 @@ export function recoveryStep(situation: SituationWithFacts): NextStep {
   const unparsed = resolve(findings.find(({ code }) => code === "manifest-broken"));
   if (repairs.length > 0) return unparsed ?? repairStep(repairs, situation);
   const renewal = renewalStep(situation);
+  const dispute = findDispute(facts, onNodes);
+  if (dispute && !(dispute.canWait && renewal?.code === "renew")) return unparsed ?? dispute.step;
   if (renewal?.code === "renew") {
     const replaced = replacedAuthorities(facts, onNodes);
     if (replaced.length > 0) return { code: "confirm-ca", files: replaced, renewal };
@@ -110,6 +113,7 @@ function repairStep(repairs: readonly FileRepair[], situation: SituationWithFact
   const isKnown =
     repairs.every((repair) => !("from" in repair)) &&
     situation.peers === null &&
+    findDispute(situation.facts, situation.findings) === null &&
     listFutureDates(situation.findings).length === 0 &&
     replacedAuthorities(situation.facts, situation.findings).length === 0;
   const removed = repairs.map(({ file }) => file);

@@ -148,15 +148,16 @@ export function namesStep({ facts, findings, withinSeconds, plan }: SituationWit
 }
 
 /**
- * Adds the corrections of names to a renewal on running nodes. Without them, the run can fail its verification and
+ * Adds the corrections of names to a renewal. Without them, a run on running nodes can fail its verification and
  * roll back. Naming one certificate deselects the due ones, so they are named too.
  */
 export function withCorrections(renewal: RenewStep, situation: SituationWithFacts): RenewStep {
-  if (situation.restartsProcesses !== true || renewal.peers !== undefined) return renewal;
+  if (renewal.peers !== undefined) return renewal;
   const corrections = namesStep(situation);
   if (corrections === null) return renewal;
   const due = (situation.plan(renewal)?.decisions ?? []).filter(({ action }) => action === "renew");
-  const slots = distinct([...due.map(({ slot }) => slot), ...corrections.slots]);
+  const slots =
+    corrections.slots.length === 0 ? [] : distinct([...due.map(({ slot }) => slot), ...corrections.slots]);
   const combined = { ...renewal, slots, addSans: corrections.addSans };
   return situation.plan(combined)?.refusals.length === 0 ? combined : renewal;
 }

@@ -1,6 +1,7 @@
 // Chooses the step for certificates that only an external CA can sign. Pure.
 import type { Facts } from "../../checks/facts.ts";
 import { isFixedByRenewal } from "../../checks/fixed-by-renewal.ts";
+import { isRenewedOnlyByName } from "../../checks/kubeconfigs/user-credential.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { NextStep } from "../../model/checks/next-step.ts";
 import { distinct } from "../../model/distinct.ts";
@@ -8,10 +9,20 @@ import { replacedAuthorities } from "../renew/shared-file-repairs.ts";
 
 /** Returns the step that writes CSRs, or null if no certificate of an external CA has a problem. */
 export function signingStep(facts: Facts, findings: readonly AnyFinding[]): NextStep | null {
-  const own = findings.filter((finding) => externalAuthorities([finding]).length > 0);
-  if (own.length === 0) return null;
-  const replaced = replacedAuthorities(facts, findings);
-  const slots = own.every(isSelectedByDefault) ? [] : distinct(own.flatMap(({ slot }) => slot ?? []));
+  const all = findings.filter((finding) => externalAuthorities([finding]).length > 0);
+  if (all.length === 0) return null;
+  // A credential without a role gets a request of its own, after the cluster's certificates.
+  const withRole = all.filter(({ slot }) => {
+    const stored = facts.slots.get(slot ?? "");
+    return stored === undefined || !isRenewedOnlyByName(facts, stored);
+  });
+  const own = withRole.length > 0 ? withRole : all;
+  // A wrong CA certificate would show only after the external CA has signed, so one foreign certificate is reason to ask.
+  const replaced = replacedAuthorities(facts, findings, 1);
+  const slots =
+    withRole.length > 0 && own.every(isSelectedByDefault)
+      ? []
+      : distinct(own.flatMap(({ slot }) => slot ?? []));
   return {
     code: "request-signing",
     authorities: externalAuthorities(own),

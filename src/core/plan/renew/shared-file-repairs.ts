@@ -1,22 +1,22 @@
 // Finds the correct copy of a CA or of the service account keys, for a node on which that file is missing or wrong. These files are
 // never recreated. Pure.
 import { listMissingSigningKeys } from "../../checks/certificates/signing-key.ts";
-import {
-  type AuthorityFacts,
-  type Facts,
-  type KeyFacts,
-  type KeyPairFacts,
-  type Stored,
-  type SlotFacts,
-} from "../../checks/facts.ts";
-import { hasMissedRotation } from "../../checks/nodes/missed-rotation.ts";
-import type { Address } from "../../model/address.ts";
+import { type AuthorityFacts, type Facts, type KeyPairFacts, type Stored } from "../../checks/facts.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { FileRepair, NodeFile } from "../../model/checks/next-step.ts";
-import type { Certificate } from "../../pki/certificate.ts";
-import { isSamePublicKey, readPublicKey } from "../../pki/public-keys.ts";
+import { readPublicKey } from "../../pki/public-keys.ts";
 import { isSignedByKey } from "../../pki/signatures.ts";
 import { isSignedBy } from "../../pki/verify.ts";
+import {
+  fileAt,
+  isKeyOf,
+  isSameAuthority,
+  leavesOf,
+  rightCertificate,
+  rightTokenKey,
+  slotsBelow,
+  trusts,
+} from "./right-keys.ts";
 
 /** A suggested repair for a CA or service account key file, or `lost` if no node has a usable copy of the file. */
 export type SharedFileRepair = FileRepair | { readonly code: "lost"; readonly file: NodeFile };
@@ -65,13 +65,17 @@ export function repairSigningKeys(facts: Facts): readonly FileRepair[] {
 
 /**
  * Returns the files of CAs that appear to have been replaced. Such a CA has signed none of the certificates that it is expected
- * to sign, and at least two of those certificates have a different issuer.
+ * to sign, and at least `minForeign` of those certificates have a different issuer.
  */
-export function replacedAuthorities(facts: Facts, findings: readonly AnyFinding[]): readonly NodeFile[] {
+export function replacedAuthorities(
+  facts: Facts,
+  findings: readonly AnyFinding[],
+  minForeign = 2,
+): readonly NodeFile[] {
   const foreign = findings.filter((finding) => finding.code === "wrong-issuer");
   return byName([...facts.authorities.values()]).flatMap((copies) => {
     const name = copies[0]?.slot.name;
-    if (foreign.filter(({ params }) => params.authority === name).length < 2) return [];
+    if (foreign.filter(({ params }) => params.authority === name).length < minForeign) return [];
     const leaves = leavesOf(slotsBelow(name, facts));
     const isInUse = copies.some(
       ({ signing }) => signing !== null && leaves.some((leaf) => isSignedBy(leaf, signing)),
@@ -84,17 +88,7 @@ export function replacedAuthorities(facts: Facts, findings: readonly AnyFinding[
   });
 }
 
-function slotsBelow(authority: string | undefined, facts: Facts): readonly SlotFacts[] {
-  return [...facts.slots.values()].filter(
-    ({ slot }) => slot.authority === authority && slot.management !== "copy",
-  );
-}
-
-function leavesOf(slots: readonly SlotFacts[]): readonly Certificate[] {
-  return slots.flatMap(({ certificate }) => (certificate.state === "present" ? certificate.value.leaf : []));
-}
-
-function byName<T extends { readonly slot: { readonly name: string } }>(
+export function byName<T extends { readonly slot: { readonly name: string } }>(
   all: readonly T[],
 ): readonly (readonly T[])[] {
   return [...new Set(all.map(({ slot }) => slot.name))].map((name) =>
@@ -102,25 +96,11 @@ function byName<T extends { readonly slot: { readonly name: string } }>(
   );
 }
 
-function fileAt({ node, path }: Address): NodeFile {
-  return { node, path };
-}
-
-function isKeyOf(spkiDer: Uint8Array, key: Stored<KeyFacts>): boolean {
-  return key.state === "present" && isSamePublicKey(spkiDer, key.value.spkiDer);
-}
-
 /**
  * Checks whether a repair may overwrite a file. An unreadable or encrypted file may be the right one, so it is never replaced.
  */
 function isReplaceable(stored: Stored<unknown>): boolean {
   return stored.state !== "unreadable" && !(stored.state === "broken" && stored.fault === "encrypted");
-}
-
-interface Candidate {
-  readonly certificate: Certificate;
-  readonly from: NodeFile;
-  readonly isEmbedded: boolean;
 }
 
 /** Returns the repairs for one CA. `copies` has an entry for each node that should hold it. */
@@ -134,7 +114,7 @@ function repairAuthority(copies: readonly AuthorityFacts[], facts: Facts): reado
     const outcomes: SharedFileRepair[] = [];
     const isTrusted =
       certificate.state === "present" &&
-      certificate.value.certificates.some((one) => isSamePublicKey(one.spkiDer, spkiDer));
+      certificate.value.certificates.some((one) => isSameAuthority(one, right.certificate));
     if (!isTrusted && isReplaceable(certificate)) {
       const repair = {
         file: fileAt(slot.certificate),
@@ -169,67 +149,9 @@ function listLostFiles({ slot, signing, key }: AuthorityFacts, facts: Facts): re
   return [slot.certificate, ...(isKeyRight ? [] : [slot.key])].map(fileAt);
 }
 
-/** Returns the CA certificate that signed most of the cluster's certificates, or undefined if none did or two different keys tie. */
-function rightCertificate(copies: readonly AuthorityFacts[], facts: Facts): Candidate | undefined {
-  const outdated = new Set(
-    copies.filter((one) => hasMissedRotation(facts, one)).map(({ slot }) => slot.node),
-  );
-  const slots = slotsBelow(copies[0]?.slot.name, facts).filter(({ slot }) => !outdated.has(slot.node));
-  const leaves = leavesOf(slots);
-  const candidates: readonly Candidate[] = [
-    ...copies.flatMap(({ slot, certificate }) =>
-      (certificate.state === "present" ? certificate.value.certificates : []).map((one) => ({
-        certificate: one,
-        from: fileAt(slot.certificate),
-        isEmbedded: false,
-      })),
-    ),
-    // Admin kubeconfigs are excluded: administrators merge other clusters into them, and the suggested command extracts the first
-    // CA.
-    ...slots.flatMap(({ slot, cluster, trusted }) =>
-      cluster?.isEmbedded === true && !slot.name.includes("admin")
-        ? (trusted ?? []).map((one) => ({
-            certificate: one,
-            from: fileAt(cluster.object.address),
-            isEmbedded: true,
-          }))
-        : [],
-    ),
-  ];
-  const distinct = candidates.filter(
-    ({ certificate }, index) =>
-      candidates.findIndex((one) => isSamePublicKey(one.certificate.spkiDer, certificate.spkiDer)) === index,
-  );
-  // If the leaf certificates are damaged too, the CA that the kubeconfigs agree on is the only evidence.
-  const [first] = distinct;
-  if (leaves.length === 0 && distinct.length === 1 && first?.isEmbedded === true) return first;
-  return strictlyBest(distinct, ({ certificate }) => {
-    const signed = leaves.filter((leaf) => isSignedBy(leaf, certificate)).length;
-    const holders = copies.filter(
-      ({ signing, key }) =>
-        signing !== null && [signing, certificate].every((one) => isKeyOf(one.spkiDer, key)),
-    );
-    // The front proxy's CA signs one certificate per node, so one damaged file causes a tie. Most nodes then decide.
-    return signed > 0 && holders.length > 1 && holders.length * 2 > copies.length ? signed + 0.5 : signed;
-  });
-}
-
 /** Returns the repairs for one service account key pair. `copies` has an entry for each node that should hold it. */
 function repairKeyPair(copies: readonly KeyPairFacts[]): readonly SharedFileRepair[] {
-  const trusts = ({ publicKeys }: KeyPairFacts, spkiDer: Uint8Array): boolean =>
-    publicKeys.state === "present" && publicKeys.value.some((one) => isSamePublicKey(one, spkiDer));
-  const keys = copies
-    .flatMap(({ privateKey, publicKeys }) => [
-      ...(privateKey.state === "present" ? [privateKey.value.spkiDer] : []),
-      ...(publicKeys.state === "present" ? publicKeys.value : []),
-    ])
-    .filter((key, index, all) => all.findIndex((one) => isSamePublicKey(one, key)) === index);
-  const right = strictlyBest(
-    keys,
-    (key) =>
-      copies.filter((copy) => isKeyOf(key, copy.privateKey)).length +
-      copies.filter((copy) => trusts(copy, key)).length,
-  );
+  const right = rightTokenKey(copies);
   const holder = right && copies.find(({ privateKey }) => isKeyOf(right, privateKey));
   if (right === undefined || holder === undefined)
     return copies.flatMap(({ slot, privateKey }) =>
@@ -268,14 +190,6 @@ function repairKeyPair(copies: readonly KeyPairFacts[]): readonly SharedFileRepa
  * Checks for `sa.pub` next to `sa.key`. A file with another name may hold the key of another signer, whose tokens must stay
  * valid.
  */
-function isPublicHalf({ publicKey, privateKey }: KeyPairFacts["slot"]): boolean {
+export function isPublicHalf({ publicKey, privateKey }: KeyPairFacts["slot"]): boolean {
   return publicKey.path === `${privateKey.path.replace(/\.[^./]+$/, "")}.pub`;
-}
-
-/** Returns the only item with the highest score, if that is above zero. */
-function strictlyBest<T>(items: readonly T[], score: (item: T) => number): T | undefined {
-  const [best, second] = items
-    .map((item) => ({ item, score: score(item) }))
-    .toSorted((a, b) => b.score - a.score);
-  return best !== undefined && best.score > (second?.score ?? 0) ? best.item : undefined;
 }

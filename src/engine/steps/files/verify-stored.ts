@@ -101,5 +101,8 @@ function objectsToVerify(plan: Plan): ReadonlySet<string> {
     },
   );
   const taken = takeSteps(plan).flatMap(({ template }) => objectsOfTemplate(template));
-  return new Set([...stageSteps(plan).map(({ object }) => object), ...readWith, ...taken]);
+  const embedded = stageSteps(plan).flatMap(({ content }) =>
+    content.form === "kubeconfig" ? (content.clusters ?? []).map(({ authority }) => authority) : [],
+  );
+  return new Set([...stageSteps(plan).map(({ object }) => object), ...readWith, ...taken, ...embedded]);
 }

@@ -129,7 +129,7 @@ function adviseByCode(step: NextStep, scope: Scope): readonly Action[] {
     }
     case "restore-lost-files":
       return [
-        note("restore-lost-files", restored(step.files)),
+        note("restore-lost-files", { ...restored(step.files), ...(step.isDisputed && { isDisputed: true }) }),
         ...when(
           !tool.isCluster,
           searchCopies(

@@ -18,8 +18,10 @@ export const nextStepWords = {
   actions: {
     "request-signing": (p: { readonly authorities: readonly string[] }) =>
       `the key of CA ${p.authorities.join(", ")} was not found on any checked node, so write CSRs for an external CA`,
-    "restore-lost-files": (p: RestoredFiles) =>
-      `no checked node has a usable copy of ${p.files.join(", ")}, which cannot be recreated: restore from another control-plane node or a backup${restartClause(p)}`,
+    "restore-lost-files": (p: RestoredFiles & { readonly isDisputed?: boolean }) =>
+      p.isDisputed
+        ? `the nodes have different keys, and no majority shows which are the cluster's: keep copies of ${p.files.join(", ")}, and replace them with the files of a node that was not rebuilt, or from a backup${restartClause(p)}`
+        : `no checked node has a usable copy of ${p.files.join(", ")}, which cannot be recreated: restore from another control-plane node or a backup${restartClause(p)}`,
     "restore-certificates": (p: { readonly files: readonly string[] }) =>
       `${p.files.join(", ")} cannot be recreated without the certificate's subject and its CA's key: restore from a backup, or issue a new certificate in the same way as the original`,
     "copy-from-etcd-host":

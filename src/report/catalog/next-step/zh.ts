@@ -12,7 +12,9 @@ export const nextStepWords: Translation<typeof englishWords> = {
     "request-signing": (p) =>
       `已读取的节点上都没有 CA ${p.authorities.join("、")} 的私钥，请为外部 CA 生成 CSR`,
     "restore-lost-files": (p) =>
-      `已读取的节点上都没有可用的 ${p.files.join("、")}，且无法重新生成：请从其他控制平面节点或备份恢复${restartClause(p)}`,
+      p.isDisputed
+        ? `各节点的密钥不一致，且无法按多数判断哪一份属于本集群：请先备份 ${p.files.join("、")}，再用未重建过的节点或备份中的文件替换它们${restartClause(p)}`
+        : `已读取的节点上都没有可用的 ${p.files.join("、")}，且无法重新生成：请从其他控制平面节点或备份恢复${restartClause(p)}`,
     "restore-certificates": (p) =>
       `缺少证书的主体或其 CA 的私钥，无法重新生成 ${p.files.join("、")}：请从备份恢复，或按原来的方式签发新证书`,
     "copy-from-etcd-host":
