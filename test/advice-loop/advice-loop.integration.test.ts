@@ -46,6 +46,20 @@ const formerViolations = [
   "kubeadm-other-directory: issued-in-the-future@node",
   "kubeadm-two-workers: missed-ca-renewal@w2/ca, pair-missing@m1/etcd-server, ca-key-missing@m1/ca",
   "kubeadm-two-workers: cluster-ca-expired@ca, pair-missing@m1/etcd-server, ca-key-missing@m1/ca",
+  "kubeadm-other-directory: external-ca@ca, expired@admin, unlisted-expired@developer",
+  "kubespray-ha: rebuilt@m1/node, unlisted-truncated@m2/member-m1",
+  "kubespray-ha: rebuilt@m3/node, rebuilt@m1/node",
+  "kubeasz-ha: missed-renewal@m1/node, rebuilt@m2/node, certificate-is-text@m1/apiserver",
+  "kubeasz-ha: kubeconfig-missing@w1/kubelet",
+  "kubeasz-ha: ca-in-place-of-leaf@m2/kubelet-server",
+  "kubespray-ha: ca-in-place-of-leaf@m3/etcd-client",
+  "kubespray-ha: wrong-usage@m3/etcd-client",
+  "kubespray-ha: manifest-not-yaml@m1/kube-apiserver",
+  "kubeadm-ha: ca-renamed@m1/etcd-ca",
+  "kubeadm-ha: cluster-external-ca@ca, rebuilt@m2/node",
+  "kubeadm-two-workers: rebuilt@w2/node, ca-of-other-cluster@w2/ca",
+  "kubeadm-two-workers: cluster-external-ca@front-proxy-ca, ca-of-other-cluster@m1/front-proxy-ca",
+  "kubeasz-ha: kubeconfig-trusts-other-ca@w1/kubelet, temporary-file-left@m1/front-proxy-client",
 ];
 
 async function expectNoViolation(chosen: Case, usesOpenssl: boolean): Promise<Outcome> {

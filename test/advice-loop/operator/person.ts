@@ -166,7 +166,7 @@ function listLostLeaves(situation: Situation): readonly string[] {
     ? []
     : leaves.filter(({ commonName }) => !commonName.startsWith("system:"));
   const unknown = new Set([...byHand.map(({ certificate }) => certificate), ...listUnsignable(situation)]);
-  const unusable = listBroken(situation, "unusable");
+  const unusable = [...listBroken(situation, "unusable"), ...listBroken(situation, "is-ca")];
   if (!paths.every((path) => unknown.has(path) && unusable.includes(path))) return [];
   return [...paths, ...leaves.flatMap(({ certificate, key }) => (paths.includes(certificate) ? key : []))];
 }

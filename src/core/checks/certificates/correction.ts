@@ -37,7 +37,7 @@ export interface CorrectionResult {
 export function findCorrections(facts: Facts, slot: SlotFacts, leaf: Certificate): CorrectionResult {
   const { expected } = slot.slot;
   const subject = subjectOfRole(facts, slot, leaf);
-  const rebuildReason = findRebuildReason(leaf, expected);
+  const rebuildReason = findRebuildReason(leaf, expected, isNameless(facts, slot));
   const isRebuilt = subject !== undefined || rebuildReason !== undefined;
   const usages = usagesOfRole(leaf, expected, isRebuilt ? usagesOfFile(facts, slot) : null);
   const usesRoleNames =
@@ -86,11 +86,23 @@ function isOfEncoding(anomaly: string): boolean {
  * Returns the reason to rebuild the extensions, if any. Unless the X.509 version is old, the extensions are rebuilt only
  * if the certificate's role is known.
  */
-function findRebuildReason(leaf: Certificate, { usages }: ExpectedIdentity): Correction["anew"] {
+function findRebuildReason(
+  leaf: Certificate,
+  { usages }: ExpectedIdentity,
+  lacksNames: boolean,
+): Correction["anew"] {
   if (leaf.version < 3) return "old-version";
   if (usages.length === 0) return undefined;
   if (leaf.anomalies.includes("duplicate-extension")) return "extension-twice";
+  // A serving certificate without SANs would look repaired, although every client rejects it.
+  if (lacksNames && subjectAltNames(leaf).length === 0) return undefined;
   return basicConstraints(leaf)?.isCa === true ? "was-authority" : undefined;
+}
+
+/** Checks whether a slot needs a serving certificate but no manifest or profile specifies its names. */
+export function isNameless(facts: Facts, { slot }: SlotFacts): boolean {
+  const names = facts.recreationSources?.roles.get(slot.id)?.names ?? slot.expected.sans;
+  return slot.expected.usages.includes("serverAuth") && names.length === 0;
 }
 
 /** Returns the usages of all roles that the certificate's file serves. */
@@ -106,17 +118,33 @@ function usagesOfFile(facts: Facts, { slot }: SlotFacts): readonly string[] {
  */
 function usagesOfRole(
   leaf: Certificate,
-  { usages: expected }: ExpectedIdentity,
+  identity: ExpectedIdentity,
   rebuilt: readonly string[] | null,
 ): Pick<Correction, "usages" | "addedUsages"> {
   const found = extendedKeyUsages(leaf)?.usages ?? [];
-  if (expected.length === 0 || found.includes("any")) return {};
+  const expected = identity.usages;
+  if (expected.length === 0) {
+    const added = listMissingUsages(leaf, identity);
+    return added.length === 0 ? {} : { usages: [...found, ...added], addedUsages: added };
+  }
+  if (found.includes("any")) return {};
   const addedUsages = expected.filter((usage) => !found.includes(usage));
   if (addedUsages.length === 0 && rebuilt === null) return {};
   return {
     usages: rebuilt ?? [...found, ...addedUsages],
     ...(addedUsages.length === 0 ? {} : { addedUsages }),
   };
+}
+
+/** Returns the usages for whose lack peers reject a certificate. One without the extension allows any usage. */
+export function listMissingUsages(
+  leaf: Certificate,
+  { usages, minimalUsages = usages }: ExpectedIdentity,
+): readonly string[] {
+  const found = extendedKeyUsages(leaf)?.usages;
+  return found === undefined || found.includes("any")
+    ? []
+    : minimalUsages.filter((one) => !found.includes(one));
 }
 
 /** Returns the subject of the slot's role if the certificate has that of another role or node. */

@@ -6,7 +6,7 @@ import { basicConstraints, extendedKeyUsages, subjectAltNames } from "../../pki/
 import { commonName, formatName, nameStringFaults, organizations, parseName } from "../../pki/names.ts";
 import { isSignedBy } from "../../pki/verify.ts";
 import type { ReadableSlot } from "../readable-slot.ts";
-import { findCorrections } from "./correction.ts";
+import { findCorrections, listMissingUsages } from "./correction.ts";
 import { withoutFormerAddresses } from "./former-addresses.ts";
 import { isKubeletServer } from "./kubelet-serving.ts";
 
@@ -111,12 +111,12 @@ export function namesOtherNode({
 
 export function usageDiffers({ facts, leaf, report }: ReadableSlot): readonly AnyFinding[] {
   const { usages: expected, organizations: known } = facts.slot.expected;
-  if (expected.length === 0) return [];
+  const lost = listMissingUsages(leaf, facts.slot.expected);
+  if (expected.length + lost.length === 0) return [];
   const found = extendedKeyUsages(leaf)?.usages;
   // crypto/x509 (checkChainForKeyUsage) checks usages only if the certificate has the extension.
   if (found === undefined) return [report("usage-missing", "info", { missing: expected, isUnlimited: true })];
   if (found.includes("any")) return [];
-  const lost = expected.filter((usage) => !found.includes(usage));
   const extra = found.filter((usage) => !expected.includes(usage));
   return [
     ...(lost.length > 0 ? [report("usage-missing", "critical", { missing: lost })] : []),

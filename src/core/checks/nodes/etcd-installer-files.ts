@@ -56,7 +56,7 @@ export function findInstallerCopy(facts: Facts, lost: SlotFacts): SlotFacts | un
     .flatMap((copy) =>
       copy.certificate.state === "present" ? { copy, leaf: copy.certificate.value.leaf } : [],
     )
-    .filter(({ copy, leaf }) => isSignedBy(leaf, ca) && hasMatchingKey(leaf, copy.key))
+    .filter(({ copy, leaf }) => copy !== lost && isSignedBy(leaf, ca) && hasMatchingKey(leaf, copy.key))
     .toSorted((a, b) => b.leaf.notAfter - a.leaf.notAfter)[0]?.copy;
 }
 

@@ -47,6 +47,8 @@ export interface ExpectedIdentity {
   readonly commonNames: readonly string[] | null;
   readonly organizations: readonly (readonly string[])[] | null;
   readonly usages: readonly string[];
+  /** The usages that the flags require, if `usages` is empty because the certificate may have other roles too. */
+  readonly minimalUsages?: readonly string[];
   readonly sans: readonly ExpectedSan[];
 }
 

@@ -10,6 +10,7 @@ import type { FileRepair, NodeFile } from "../../model/checks/next-step.ts";
 import { distinct, distinctBy } from "../../model/distinct.ts";
 import { isIssued } from "../../model/pki/inventory.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
+import { isSelfIssued } from "../../pki/verify.ts";
 import { type Planner, renewalOfDue } from "./trial-renewal.ts";
 
 export interface DamagedLeaves {
@@ -30,7 +31,15 @@ export function classifyDamagedLeaves(
     const state = findState(facts, finding);
     return state === null || slot === null ? [] : [{ slot, state, file: { node, path: address.path } }];
   });
-  if (damaged.length === 0) return { repairs: [], lost: [] };
+  const overwritten = findings.flatMap(({ code, params, node, slot, address }) =>
+    code === "is-authority" &&
+    params.isCorrected !== true &&
+    slot !== null &&
+    holdsRootCa(facts.slots.get(slot))
+      ? { slot, file: { node, path: address.path } }
+      : [],
+  );
+  if (damaged.length + overwritten.length === 0) return { repairs: [], lost: [] };
   const request = { ...renewalOfDue(0), slots: damaged.map(({ slot }) => slot), skipsUnreachable: true };
   const { refusals = [] } =
     plan(
@@ -45,7 +54,7 @@ export function classifyDamagedLeaves(
   const removals = files.flatMap((one) =>
     one.state !== "missing" && recreated.has(keyOf(one)) ? { code: one.state, file: one.file } : [],
   );
-  const others = files
+  const others = [...files, ...distinctBy(overwritten, keyOf)]
     .filter((one) => !recreated.has(keyOf(one)))
     .map(({ slot, file }) => ({ file, copies: copyFromOtherNode(facts, slot, file) }));
   return {
@@ -97,6 +106,11 @@ function listUnrecreatable(facts: Facts, refusal: Refusal): readonly string[] {
   // The control plane has the CA key that a worker lacks.
   const isExternal = refusal.code === "externally-managed" && !isWorkersOnly(facts);
   return isExternal || refusal.code === "missing-not-recreated" ? refusal.slots : [];
+}
+
+/** Checks whether a CA's own certificate has overwritten a leaf, whose identity is then lost. */
+function holdsRootCa(found: SlotFacts | undefined): boolean {
+  return found?.certificate.state === "present" && isSelfIssued(found.certificate.value.leaf);
 }
 
 /** Checks for a file such as super-admin.conf, which a node need not have and which the installer can create at any time. */

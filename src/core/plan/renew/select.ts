@@ -1,6 +1,6 @@
 // Decides for each certificate whether it is renewed, updated from its source certificate, or kept, and records the reason.
 import { adoptUntraced } from "../../checks/certificates/adoption.ts";
-import { findCorrections } from "../../checks/certificates/correction.ts";
+import { findCorrections, listMissingUsages } from "../../checks/certificates/correction.ts";
 import { hasMatchingKey, chainsToAnchor } from "../../checks/certificates/issuer-checks.ts";
 import { isKubeletServer } from "../../checks/certificates/kubelet-serving.ts";
 import {
@@ -27,7 +27,6 @@ import { expiresWithin, isExpired, isNotYetValid } from "../../model/pki/validit
 import type { Decision, KeepReason, RenewReason } from "../../model/plan/decision.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
 import type { Certificate } from "../../pki/certificate.ts";
-import { extendedKeyUsages } from "../../pki/extensions.ts";
 import { looksSelfSigned } from "../../pki/verify.ts";
 import { isNamed, sansFor, namesOnNodes, isLimitedToNames } from "../common/named.ts";
 import { trustReasons } from "../common/trust.ts";
@@ -272,13 +271,8 @@ function reasonsFor(
   ];
 }
 
-/**
- * Returns a reason to renew if required extended key usages are missing. A certificate without the extension allows any usage.
- */
 function refusedUsages({ slot }: SlotFacts, leaf: Certificate): readonly RenewReason[] {
-  const found = extendedKeyUsages(leaf)?.usages;
-  if (found === undefined || found.includes("any") || slot.management === "observe") return [];
-  const usages = slot.expected.usages.filter((usage) => !found.includes(usage));
+  const usages = slot.management === "observe" ? [] : listMissingUsages(leaf, slot.expected);
   return usages.length === 0 ? [] : [{ code: "usage-missing", usages }];
 }
 
@@ -354,7 +348,9 @@ export function decideCopy(facts: Facts, copy: SlotFacts, { renewed, request }: 
   }
   if (!renewed.has(original.slot.id)) {
     const { notAfter } = copy.certificate.value.leaf;
-    const isStale = canUpdateCopy(facts, copy, original) || trustReasons(facts, copy, request).length > 0;
+    const isStale =
+      canUpdateCopy(facts, copy, original) ||
+      (trustReasons(facts, copy, request).length > 0 && isSignedByClusterCa(facts, copy, original.leaf));
     if (!isStale && !expiresWithin({ notAfter }, facts.at, request.withinSeconds * 1000))
       return keep({ code: "not-due", notAfter });
     // A stale copy is kept if only other certificates were named.

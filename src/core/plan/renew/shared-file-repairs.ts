@@ -1,7 +1,13 @@
 // Finds the correct copy of a CA or of the service account keys, for a node on which that file is missing or wrong. These files are
 // never recreated. Pure.
 import { listMissingSigningKeys } from "../../checks/certificates/signing-key.ts";
-import { type AuthorityFacts, type Facts, type KeyPairFacts, type Stored } from "../../checks/facts.ts";
+import {
+  type AuthorityFacts,
+  type Facts,
+  type KeyPairFacts,
+  type Stored,
+  workerFlag,
+} from "../../checks/facts.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { FileRepair, NodeFile } from "../../model/checks/next-step.ts";
 import { readPublicKey } from "../../pki/public-keys.ts";
@@ -110,6 +116,12 @@ function repairAuthority(copies: readonly AuthorityFacts[], facts: Facts): reado
     return copies.flatMap((copy) => listLostFiles(copy, facts)).map((file) => ({ code: "lost", file }));
   const { spkiDer } = right.certificate;
   const keyHolder = copies.find(({ key }) => isKeyOf(spkiDer, key));
+  const lacking = new Set(listMissingSigningKeys(facts).map(({ authority }) => authority));
+  // Most control-plane nodes work without the key, so it is kept elsewhere.
+  const ofControlPlane = copies.filter(({ slot }) => workerFlag(facts, slot.node).isWorker !== true);
+  const isExternal =
+    ofControlPlane.filter((one) => one.key.state === "missing" && !lacking.has(one)).length * 2 >
+    ofControlPlane.length;
   return copies.flatMap(({ slot, certificate, key }): readonly SharedFileRepair[] => {
     const outcomes: SharedFileRepair[] = [];
     const isTrusted =
@@ -128,7 +140,7 @@ function repairAuthority(copies: readonly AuthorityFacts[], facts: Facts): reado
     // A missing key does not block a renewal. `repairSigningKeys` covers the nodes that need it.
     if (key.state === "missing" || isKeyOf(spkiDer, key) || !isReplaceable(key)) return outcomes;
     const file = fileAt(slot.key);
-    if (keyHolder === undefined) return [...outcomes, { code: "lost", file }];
+    if (keyHolder === undefined) return [...outcomes, { code: isExternal ? "move-aside" : "lost", file }];
     return [
       ...outcomes,
       { code: "copy", file, from: fileAt(keyHolder.slot.key), isPrivate: true, exists: true },

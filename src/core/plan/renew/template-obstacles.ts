@@ -1,5 +1,5 @@
 // Detects certificates that cannot be the template for their replacement, because a renewal would reproduce their defect.
-import { findCorrections } from "../../checks/certificates/correction.ts";
+import { findCorrections, isNameless } from "../../checks/certificates/correction.ts";
 import type { CertificateFacts, Facts, SlotFacts } from "../../checks/facts.ts";
 import { formatAddress } from "../../model/address.ts";
 import { isAppError, attempt } from "../../model/errors.ts";
@@ -38,12 +38,6 @@ export function findReissueObstacle(
     return makeReason("extension-repeated");
   const spec = attempt(() => readKeySpec(leaf.spkiDer));
   return isAppError(spec) && keyAlgorithm === null ? makeReason("key-algorithm-unsupported") : null;
-}
-
-/** Checks whether a slot needs a serving certificate but no manifest or profile specifies its names. */
-function isNameless(facts: Facts, { slot }: SlotFacts): boolean {
-  const names = facts.recreationSources?.roles.get(slot.id)?.names ?? slot.expected.sans;
-  return slot.expected.usages.includes("serverAuth") && names.length === 0;
 }
 
 /** Returns the reason why the slot's private key cannot be read or safely replaced, or null. */

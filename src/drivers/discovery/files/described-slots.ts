@@ -103,6 +103,10 @@ export function certificateSlot(
         : nullIfEmpty(description.commonNames.map((name) => name.replace("{node}", node))),
       organizations: isForeign ? null : nullIfEmpty(orderOrganizationSets(discovery, description)),
       usages: isForeign ? [] : description.usages,
+      ...(isForeign &&
+        flags !== undefined && {
+          minimalUsages: description.usages.includes("serverAuth") ? ["serverAuth"] : description.usages,
+        }),
       sans: deduplicateSans([
         ...(description.names ? expectedNames(discovery, description.names, found.servers) : []),
         ...(description.sans ?? []).flatMap((name) =>
