@@ -12,13 +12,12 @@ import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { NextStep, NodeFile, Renewal } from "../../model/checks/next-step.ts";
 import { repairSharedFiles, repairSigningKeys } from "../renew/shared-file-repairs.ts";
 import { repairInstallerCopies } from "./damaged-leaves.ts";
-import { fixFilesStep } from "./file-fixes.ts";
 import type { SituationWithFacts } from "./situation.ts";
 
 /** Returns the repair for the damage that is reported only as a warning: a missing signing key, an installer's copy or a configuration file. */
 export function repairBeforeRestart(facts: Facts, findings: readonly AnyFinding[]): NextStep | null {
   const repairs = [...repairSigningKeys(facts), ...repairInstallerCopies(facts, findings)];
-  if (repairs.length > 0) return { ...fixFilesStep(facts, findings), code: "repair-files", repairs };
+  if (repairs.length > 0) return { code: "repair-files", repairs };
   return resolveFirst(facts.inventory.nodes.flatMap(listDamagedConfiguration), findings);
 }
 

@@ -52,9 +52,7 @@ export function nextStep(situation: Situation): NextStep {
 /** Returns a step that must not delay a renewal. An open rotation can pause for weeks, but may replace a lost key. */
 function deferredStep(facts: Facts | null, findings: readonly AnyFinding[]): NextStep | null {
   return (
-    (facts && repairBeforeRestart(facts, findings)) ??
-    resolve(findings.find(({ code }) => code === "manifest-copied")) ??
-    (facts && fixFilesStep(facts, findings)) ??
+    (facts && cleanUpStep(facts, findings)) ??
     resolve(findings.find(({ code }) => code === "rotation-open" || code === "old-authority-trusted")) ??
     resolve(findings.find(({ code }) => code === "certificate-of-other-node")) ??
     restoreSigningKeys(findings) ??
@@ -63,6 +61,18 @@ function deferredStep(facts: Facts | null, findings: readonly AnyFinding[]): Nex
     resolve(findings.find(({ code }) => code === "health-unknown")) ??
     resolve(findings.find((one) => isWrongKubeconfig(one) || isConnectionFinding(one) || isDueUser(one)))
   );
+}
+
+/** Returns one step for all the shell commands that remain after a renewal. */
+function cleanUpStep(facts: Facts, findings: readonly AnyFinding[]): NextStep | null {
+  const repair = repairBeforeRestart(facts, findings);
+  if (repair !== null && repair.code !== "repair-files") return repair;
+  const copied = findings.filter(({ code }) => code === "manifest-copied");
+  const fixing = fixFilesStep(facts, findings);
+  const main = repair ?? resolve(copied[0]);
+  if (main === null) return fixing;
+  const fixes = [...copied.slice(repair === null ? 1 : 0), ...(fixing?.fixes ?? [])];
+  return fixes.length === 0 ? main : { ...main, fixes };
 }
 
 /** Returns the step that must be taken before any new run, or null. */
