@@ -39,7 +39,9 @@ describe("the closing lines of a run that renewed the cluster CA", () => {
     expect(both).toMatch(
       multilineRegex`^error: ${catalogPattern(cliEn.leftOut, "m1/etc/kubernetes/pki/unused.crt")}\nhint: .*renew \S+unused.crt`,
     );
-    expect(both).toContain(`unused.crt: ${en.plan.keepReasons.untraced({ code: "untraced", notAfter: 0 })}`);
+    expect(both).toContain(
+      `unused.crt: ${en.plan.keepReasons.untraced({ code: "untraced", notAfter: 0, user: "client" })}`,
+    );
     expect(both).not.toContain(cliEn.leftOutAgain);
     expect(lastLines(both, 1)[0]).toMatch(/: perennial renew$/);
     expect(await runCli(["renew", path, "--yes", "--root", root])).toMatchObject({ code: 0 });

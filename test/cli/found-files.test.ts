@@ -1,12 +1,12 @@
 // The search accounts for the cluster's files that no profile lists and no process names (ADR 0047).
-import { cpSync, readFileSync, symlinkSync } from "node:fs";
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { certificatePem, makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { runCli } from "../support/cli.ts";
 import { authorityIn, controlPlane, day, findingsOf, pki, today } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
-import { expiredCopyOfCa, tokenKubeconfig } from "../support/found-files.ts";
+import { expiredCopyOfCa, expiredIntermediate, tokenKubeconfig } from "../support/found-files.ts";
 import {
   addAgentContainer,
   changesOf,
@@ -50,19 +50,79 @@ describe("a certificate that a cluster CA signed", () => {
     expect(await listProblems(root)).toEqual([]);
   });
 
-  it.each(["home/bob/.kube/config", "home/bob/.kube/staging", "data/home/bob/.kube/config"])(
-    "is still checked after %s was renewed, but has to be named again",
-    async (path) => {
-      const root = await controlPlane();
-      const text = kubeconfigFor(root, await expiredClient(authorityIn(root, "ca")));
-      put(root, path, text);
-      expect(await cli("renew", path, "--root", root, "--yes")).toMatchObject({ code: 0 });
-      put(root, path, text);
+  it.each([
+    "home/bob/.kube/config",
+    "home/bob/.kube/staging",
+    "data/home/bob/.kube/config",
+    "etc/kubernetes/erin.conf",
+    "root/erin",
+  ])("is still checked after %s was renewed, but has to be named again", async (path) => {
+    const root = await controlPlane();
+    const text = kubeconfigFor(root, await expiredClient(authorityIn(root, "ca")));
+    put(root, path, text);
+    expect(await cli("renew", path, "--root", root, "--yes")).toMatchObject({ code: 0 });
+    put(root, path, text);
 
-      expect(await listProblems(root)).toEqual([`certificate-expired ${path}`]);
-      expect(Object.keys(changesOf(await planBy("--all", "--root", root)))).not.toContain(`m1/${path}`);
-    },
-  );
+    expect(await listProblems(root)).toEqual([`certificate-expired ${path}`]);
+    expect(Object.keys(changesOf(await planBy("--all", "--root", root)))).not.toContain(`m1/${path}`);
+  });
+
+  it("stays in later renewals only if it cannot be a user's", async () => {
+    const root = await controlPlane();
+    const [user, agent] = ["etc/kubernetes/pki/carol.crt", "etc/agent/etcd.crt"];
+    const expire = async (): Promise<void> => {
+      for (const [path, ca] of [
+        [user, "ca"],
+        [agent, "etcd/ca"],
+      ] as const)
+        putPair(root, [path, path.replace(".crt", ".key")], await expiredClient(authorityIn(root, ca)));
+    };
+    await expire();
+    expect((await cli("check", "--root", root)).out).toContain(`Next: perennial renew m1/${agent} --root`);
+    expect(await cli("renew", user, agent, "--root", root, "--yes")).toMatchObject({ code: 0 });
+    await expire();
+
+    expect(await cli("renew", "--root", root, "--yes")).toMatchObject({
+      code: 3,
+      err: expect.stringContaining("client no longer needs access"),
+    });
+    expect(await listProblems(root)).toEqual([`certificate-expired ${user}`]);
+  });
+
+  it("is found in the home of a system account, and in kube-router's directory", async () => {
+    const root = await controlPlane();
+    const paths = ["var/lib/jenkins/.kube/config", "var/lib/kube-router/kubeconfig"];
+    put(
+      root,
+      "etc/passwd",
+      "jenkins:x:990:990::/var/lib/jenkins:/bin/false\nbin:x:2:2::/bin:\na:x:3:3::/etc/passwd:\n",
+    );
+    symlinkSync("etc", join(root, "bin"));
+    for (const path of paths)
+      put(root, path, kubeconfigFor(root, await expiredClient(authorityIn(root, "ca"))));
+    expect(await listProblems(root)).toEqual(paths.map((path) => `certificate-expired ${path}`));
+    const { out } = await cli("check", "--verbose", "--root", root);
+    expect(out).toContain("not the whole disk");
+    expect(out).not.toContain("Not checked");
+  });
+
+  it("is reported even if Perennial cannot renew or read it", async () => {
+    const root = await controlPlane();
+    const ca = authorityIn(root, "ca");
+    const sub = await expiredIntermediate(ca);
+    const other = await makeAuthority("Example CA", "ECDSA-P256", expired);
+    writeFileSync(pki(root, "java.cer"), (await expiredClient(ca)).certificateDer);
+    writeFileSync(pki(root, "other.cer"), (await expiredClient(other)).certificateDer);
+    put(root, "etc/kubernetes/pki/sub.crt", certificatePem(sub));
+    put(root, "etc/kubernetes/pki/team.crt", certificatePem(await expiredClient(sub)));
+    for (const path of ["etc/kubernetes/pki/a.p12", "etc/tomcat/b.jks"]) put(root, path, "0");
+    expect((await findingsOf(root, Date.now())).filter(({ name }) => name.startsWith("etc/"))).toMatchObject([
+      { severity: "warning", params: { path: "/etc/kubernetes/pki/java.cer", kind: "der" } },
+      { severity: "warning", params: { kind: "intermediate" } },
+      { severity: "warning", params: { kind: "of-intermediate" } },
+      { severity: "info", params: { path: "/etc/kubernetes/pki/a.p12", limit: "keystore" } },
+    ]);
+  });
 
   it("has a next step even without its key", async () => {
     const root = await controlPlane();
@@ -104,6 +164,9 @@ it("neither reports nor changes unrelated certificates and backups", async () =>
   const web = await expiredClient(await makeAuthority("Example CA", "ECDSA-P256", expired));
   const backups = ["etc/kubernetes.bak", "etc/kubernetes_backup", "opt/before-upgrade"];
   for (const path of backups) cpSync(pki(root, ""), join(root, path, "pki"), { recursive: true });
+  const old = await expiredClient(authorityIn(root, "ca"));
+  put(root, "etc/kubernetes/admin-old.conf", kubeconfigFor(root, old));
+  put(root, "etc/kubernetes/pki2024/apiserver.crt", certificatePem(old));
   for (const node of [root, worker]) {
     putPair(node, ["etc/kubernetes/pki/web.crt", "etc/kubernetes/pki/web.key"], web);
     put(node, "root/.kube/other", kubeconfigFor(root, await expiredClient(otherCluster), otherCluster));
@@ -187,4 +250,35 @@ it("says that it has reached a limit, without an alert", async () => {
     code: 0,
     out: expect.stringContaining("Not checked: /etc"),
   });
+});
+
+it("refers to the Secret for the files that calico-node writes", async () => {
+  const root = await controlPlane();
+  const stem = "etc/cni/net.d/calico-tls/etcd";
+  putPair(root, [`${stem}-cert`, `${stem}-key`], await expiredClient(authorityIn(root, "etcd/ca")));
+  put(root, `${stem}-ca`, read(root, "etc/kubernetes/pki/etcd/ca.crt"));
+  expect(await listProblems(root)).toEqual([`found-certificate-due ${stem}-cert`]);
+  expect((await cli("--root", root)).out).toContain("calico-etcd-secrets");
+  expect((await cli("renew", "--ca", "etcd-ca", "--yes", "--root", root)).out).toContain(
+    `stays in m1/${stem}-ca`,
+  );
+});
+
+it.each(
+  ["certificate-authority-data: ", "client-certificate-data: ", "client-key-data: "].flatMap(
+    (field) =>
+      [
+        [field, 40],
+        [field, 41],
+      ] as const,
+  ),
+)("only warns about an unused kubeconfig that ends after %s%i bytes", async (field, bytes) => {
+  const root = await controlPlane();
+  const text = kubeconfigFor(root, await expiredClient(authorityIn(root, "ca")));
+  const paths = ["etc/kubernetes/cut.conf", "root/.kube/cut.conf"];
+  for (const path of paths) put(root, path, text.slice(0, text.indexOf(field) + field.length + bytes));
+  expect(await listProblems(root)).toEqual(paths.map((path) => `"damaged" ${path}`));
+
+  put(root, "etc/systemd/system/a.service", `[Service]\nExecStart=/bin/a --kubeconfig=/${paths[0]}\n`);
+  expect(await listProblems(root)).not.toContain(`"damaged" ${paths[0]}`);
 });

@@ -131,7 +131,7 @@ describe("a certificate on a running process's command line", () => {
       words: server,
       folder: "/opt/app",
       environment: new Map(),
-      unit: "ssh.service",
+      unit: "supervisor.service",
       ...process,
     };
     const place = openLocalPlace({ root, node: null, environment: {}, allowLinksTo: [], live: null });
@@ -155,8 +155,13 @@ describe("a certificate on a running process's command line", () => {
     expect(plan.notices).toContainEqual({ code: "restart-needed", consumers: ["app.service"] });
   });
 
-  it("is only reported if the process is not root's", async () => {
-    const { facts, plan } = await planWith({ uid: 1000, words: ["kubectl", `--kubeconfig=/${kubeconfig}`] });
+  it.each<[string, Partial<RunningCommand>]>([
+    ["agent", { uid: 1000 }],
+    ["agent", { unit: null }],
+    ["agent", { unit: "ssh.service" }],
+    ["/usr/bin/kubectl", {}],
+  ])("is only reported if a person may have started %s: %j", async (program, process) => {
+    const { facts, plan } = await planWith({ ...process, words: [program, `--kubeconfig=/${kubeconfig}`] });
     expect(Object.values(changesOf(plan))).not.toContain("renew");
     expect(facts.slots.get(`m1/${kubeconfig}`)?.slot.isUntraced).toBe(true);
   });
@@ -185,11 +190,15 @@ describe("a certificate on a running process's command line", () => {
   });
 });
 
-describe("a certificate that was renewed by its path", () => {
+describe("a component's certificate that was renewed by its path", () => {
   it("is checked and renewed afterwards, until it is deleted", async () => {
     const root = await nodeWith({});
     expect(await on(root, "renew", `/${kubeconfig}`, "--yes")).toMatchObject({ code: 0 });
-    put(root, kubeconfig, kubeconfigFor(root, await expiredClient(authorityIn(root, "ca"))));
+    put(
+      root,
+      kubeconfig,
+      kubeconfigFor(root, await expiredClient(authorityIn(root, "ca"), { commonName: "system:kube-proxy" })),
+    );
     expect((await on(root, "check", "-o", "json")).out).toContain("certificate-expired");
     expect(changesOf(await planBy("--root", root))).toEqual({ [`m1/${kubeconfig}`]: "renew" });
     rmSync(join(root, kubeconfig));
@@ -200,7 +209,14 @@ describe("a certificate that was renewed by its path", () => {
     const root = await nodeWith({});
     const worker = await workerOf(root);
     const expire = async (): Promise<void> =>
-      put(worker, kubeconfig, kubeconfigFor(root, await expiredClient(authorityIn(root, "ca"))));
+      put(
+        worker,
+        kubeconfig,
+        kubeconfigFor(
+          root,
+          await expiredClient(authorityIn(root, "ca"), { commonName: "system:kube-proxy" }),
+        ),
+      );
     await expire();
     const cluster = clusterWith(root, worker);
     expect(await runCli(["renew", `w1/${kubeconfig}`, "--yes", ...cluster])).toMatchObject({ code: 0 });

@@ -146,7 +146,8 @@ describe("an expired certificate without a known consumer", () => {
     const name = `${node}/${path}`;
     const overview = await runCli(args.slice(0, 2));
     expect(overview.code).not.toBe(0);
-    expect(overview.out).toMatch(new RegExp(`^Next: \\S+ renew ${name} -f`, "m"));
+    const question = path.endsWith(".pem") ? "" : "\n.* client no longer needs access.*:";
+    expect(overview.out).toMatch(new RegExp(`^Next:${question} \\S+ renew ${name} -f`, "m"));
     const before = snapshotTree(root);
     const plain = await runCli(["renew", "--yes", ...args]);
     expect(plain).toMatchObject({ code: 3, err: expect.stringContaining(`renew ${name} -f`) });

@@ -115,6 +115,7 @@ export function findingSamples(text: string) {
     "named-unread": { process: text, path: text, source: text, field: text, reason: foreignText(text) },
     "directory-not-searched": { path: text, reason: foreignText(text) },
     "ca-copy-outdated": { path: text, authority: text, notAfter: 0, update: { code: "copy", from: text } },
+    "found-certificate-due": { path: text, notAfter: 0, kind: "der" },
     "found-file-unusable": { path: text, fault: "damaged" },
     "search-incomplete": { path: text, limit: "depth" },
     "process-unclear": { process: text, path: text, reason: foreignText(text) },
@@ -777,6 +778,7 @@ export function planSamples(text: string) {
       pod: text,
       container: text,
     },
+    "plugin-copies-left": { code: "plugin-copies-left", slots: [text] },
     "readers-unknown": { code: "readers-unknown", slots: [text] },
     "kubelet-serving-left": { code: "kubelet-serving-left", path: text, isRotated: false },
   };

@@ -1,5 +1,9 @@
 // Builds outdated copies of a test cluster's CA.
-import { certificatePem, selfSigned } from "../../src/lab/lab-issuer.ts";
+import { parseCertificate } from "../../src/core/pki/certificate.ts";
+import { encodeBasicConstraints } from "../../src/core/pki/extensions.ts";
+import { issueCertificate } from "../../src/core/pki/issue.ts";
+import { encodeName } from "../../src/core/pki/names.ts";
+import { certificatePem, type LabPair, makeKey, newSerial, selfSigned } from "../../src/lab/lab-issuer.ts";
 import { authorityIn } from "./control-plane.ts";
 import { expired } from "./unlisted-leaves.ts";
 
@@ -23,4 +27,18 @@ users:
   user:
     token: example
 `;
+}
+
+export async function expiredIntermediate(parent: LabPair): Promise<LabPair> {
+  const key = await makeKey("ECDSA-P256");
+  const certificateDer = issueCertificate({
+    ...expired,
+    serial: newSerial(),
+    issuerDer: parseCertificate(parent.certificateDer).subjectDer,
+    subjectDer: encodeName([{ type: "CN", value: "team" }]),
+    spkiDer: key.spkiDer,
+    issuerKey: parent.key,
+    extensionsDer: [encodeBasicConstraints({ isCa: true })],
+  });
+  return { certificateDer, key };
 }

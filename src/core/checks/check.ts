@@ -12,7 +12,7 @@ import { formerAddresses } from "./certificates/kubeconfig-checks.ts";
 import { fileFindings, objectFindings } from "./certificates/object-checks.ts";
 import { withSigningKeyFindings } from "./certificates/signing-key.ts";
 import type { Facts, KeyPairFacts, Stored } from "./facts.ts";
-import { createFindingFactory } from "./finding-factory.ts";
+import { createFindingFactory, createFileFindingFactory } from "./finding-factory.ts";
 import { withUserKubeconfigs } from "./kubeconfigs/user-kubeconfigs.ts";
 import { clockFindings } from "./nodes/clock-ahead.ts";
 import { checkCoverage } from "./nodes/coverage-checks.ts";
@@ -207,6 +207,10 @@ function noteFinding(note: DiscoveryNote): readonly AnyFinding[] {
       return [report("manifest-broken", "critical", { path, reason: note.detail })];
     case "kubeconfig-broken":
       return [report("kubeconfig-broken", "critical", { path, reason: note.detail })];
+    case "found-kubeconfig-broken":
+      return [
+        createFileFindingFactory(note.address)("found-file-unusable", "warning", { path, fault: "damaged" }),
+      ];
     case "context-missing":
       return [report("context-missing", "warning", { path, context: note.detail })];
     case "kubelet-config-broken":

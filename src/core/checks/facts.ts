@@ -190,7 +190,10 @@ export interface IntactFile {
 }
 
 /** A file that the search has found and that has no slot. It may be unrelated to the cluster. */
-export type FoundFile = IntactFile | { readonly state: "damaged"; readonly address: Address };
+export type FoundFile =
+  | IntactFile
+  | { readonly state: "der"; readonly address: Address; readonly certificate: Certificate }
+  | { readonly state: "damaged"; readonly address: Address };
 
 export interface Facts {
   /** The time at which all checks are evaluated, in ms since the epoch. */

@@ -1,5 +1,4 @@
 // Builds the `NodeInventory` of one node from its profile, manifests, kubelet configuration and kubeconfigs.
-import { isInHome } from "../../core/model/pki/kubeconfig-file.ts";
 import { posix } from "node:path";
 import { type StaticPod, resolveHostPath, imageVersion } from "../../core/formats/manifest.ts";
 import { addressAt, fileAddress } from "../../core/model/address.ts";
@@ -64,6 +63,7 @@ import { readPods } from "./processes/static-pods.ts";
 import { selectNodeAuthorities, selectNodeCertificates, isEtcdRunByUnit } from "./profile-parts.ts";
 import { findIdentifyingFile } from "./recognize.ts";
 import { withFoundFiles } from "./search/found-files.ts";
+import { selectUserFiles } from "./search/user-files.ts";
 
 /**
  * Checks whether a profile (the description of a Kubernetes distribution) matches the node. The node must satisfy the profile's detection
@@ -216,8 +216,8 @@ export async function discoverNode(
   const ofPlugins = await networkPluginSlots(adoption, configured);
   const traced = [...configured, ...ofPlugins];
   const remembered = await rememberedPaths(view);
-  // A user's credential has to be named each time, so a remembered one is only searched for.
-  const byPath = [...paths, ...remembered.filter((path) => !isInHome(path))];
+  const userFiles = await selectUserFiles(discovery, remembered, authorities);
+  const byPath = [...paths, ...remembered.filter((path) => !userFiles.includes(path))];
   const offered = [...traced, ...(await requestedSlots(discovery, byPath, traced))];
   const selected = new Set((await matchRequested(view, byPath, offered)).flatMap((match) => match.slots));
   const slots = await adoptInUse(adoption, offered, selected);
@@ -236,7 +236,8 @@ export async function discoverNode(
     {
       ...adoption,
       isControlPlane,
-      named: [...files.flatMap(({ role, path }) => (role === "certificate" ? path : [])), ...remembered.filter(isInHome)],
+      named: files.flatMap(({ role, path }) => (role === "certificate" ? path : [])),
+      userFiles,
     },
     [
       ...slots,
@@ -264,7 +265,11 @@ export async function discoverNode(
       pods: await podConsumers(view, pods, { named: slots.filter(isAdoptable), mounted }),
       socket,
     }),
-    notes: discovery.notes,
+    // A damaged kubeconfig that a process names is reported by its slot.
+    notes: discovery.notes.filter(
+      ({ code, address }) =>
+        code !== "found-kubeconfig-broken" || !files.some(({ path }) => path === address.path),
+    ),
     processes,
     installation: await discoverInstallation(discovery, kubelet, consumers),
     ...(profile.externalCopies === undefined ? {} : { elsewhere: profile.externalCopies }),

@@ -36,6 +36,19 @@ export function listWritableCopies({ foundFiles = [] }: Facts): readonly IntactF
     .filter((file) => findGenerator(file) === null && !file.object.linkLeavesTree);
 }
 
+/** Returns the network plugins' files that have one of the CAs which a plan renews. */
+export function listPluginCopiesLeft({ foundFiles = [], authorities }: Facts): readonly IntactFile[] {
+  const renewed = [...authorities.values()].flatMap(({ plannedIssue, signing }) =>
+    plannedIssue?.isRenewed === true ? (signing ?? []) : [],
+  );
+  const isRenewed = (one: Certificate): boolean =>
+    renewed.some(({ spkiDer }) => equalBytes(spkiDer, one.spkiDer));
+  return foundFiles
+    .filter((file) => file.state === "present")
+    .filter((file) => findGenerator(file)?.code === "restart-plugin")
+    .filter(({ bundles }) => bundles.some(({ certificates }) => certificates.some(isRenewed)));
+}
+
 /** Returns the update for a file that another program writes. A network plugin can do that at any time during a run. */
 function findGenerator({ address: { path } }: IntactFile): CaCopyUpdate | null {
   if (findStoreOfBundle(path) !== undefined) return { code: "regenerate" };

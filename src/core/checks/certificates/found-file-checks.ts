@@ -3,6 +3,7 @@ import { type Address, fileAddress } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import { escapeInvalidUtf8 } from "../../model/file-name-encoding.ts";
 import type { SearchGap } from "../../model/pki/file-search.ts";
+import { isInHome } from "../../model/pki/kubeconfig-file.ts";
 import { findStoreOfAnchor } from "../../model/pki/trust-stores.ts";
 import { isExpired } from "../../model/pki/validity.ts";
 import type { Certificate } from "../../pki/certificate.ts";
@@ -13,6 +14,7 @@ import { createFileFindingFactory } from "../finding-factory.ts";
 import { parseInstallerPath } from "../nodes/etcd-installer-files.ts";
 import { addressOf } from "../readable-slot.ts";
 import { checkCaCopies } from "./ca-copies.ts";
+import { checkFoundCertificates } from "./found-certificates.ts";
 import { chainsToAnchor } from "./issuer-checks.ts";
 
 declare module "../../model/checks/finding.ts" {
@@ -30,6 +32,7 @@ declare module "../../model/checks/finding.ts" {
 export function checkFoundFiles(facts: Facts, withinMs: number): readonly AnyFinding[] {
   return [
     ...checkCaCopies(facts, withinMs),
+    ...checkFoundCertificates(facts, withinMs),
     ...checkNeighbors(facts),
     ...checkKeys(facts),
     ...checkFilesOfOtherNodes(facts),
@@ -39,7 +42,8 @@ export function checkFoundFiles(facts: Facts, withinMs: number): readonly AnyFin
 
 /** Checks whether the finding is about a found file that no renewal repairs, so that its own advice is the next step. */
 export function isAboutFoundFile({ code, slot }: AnyFinding, facts: Facts | null): boolean {
-  if (code === "found-file-unusable" || code === "ca-copy-outdated") return true;
+  if (code === "found-file-unusable" || code === "found-certificate-due" || code === "ca-copy-outdated")
+    return true;
   const isDue = code === "certificate-expired" || code === "certificate-expiring";
   return isDue && facts?.slots.get(slot ?? "")?.slot.foundKey !== undefined;
 }
@@ -64,7 +68,10 @@ function checkNeighbors(facts: Facts): readonly AnyFinding[] {
       .map(toDirectoryKey),
   );
   return foundFiles
-    .filter(({ address }) => directories.has(toDirectoryKey(address)))
+    .filter(
+      ({ address, state }) =>
+        directories.has(toDirectoryKey(address)) || (state === "damaged" && isInHome(address.path)),
+    )
     .flatMap((file) => {
       const fault = findFault(facts, file);
       const report = createFileFindingFactory(file.address);
@@ -90,7 +97,7 @@ function toDirectoryKey({ node, path }: Address): string {
 
 function findFault(facts: Facts, file: FoundFile): "damaged" | "other-issuer" | null {
   if (file.state === "damaged") return "damaged";
-  const chain = file.codec === "pem" ? (file.bundles[0]?.certificates ?? []) : [];
+  const chain = file.state === "present" && file.codec === "pem" ? (file.bundles[0]?.certificates ?? []) : [];
   return hasFormerIssuer(facts, chain) ? "other-issuer" : null;
 }
 

@@ -1,12 +1,14 @@
 // Parses the files that the search has found and that hold no leaf certificate of the cluster. Pure.
-import { parseKubeconfig } from "../../formats/kubeconfig.ts";
+import { type Kubeconfig, parseKubeconfig } from "../../formats/kubeconfig.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
+import { isInHome } from "../../model/pki/kubeconfig-file.ts";
 import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
 import { type PemBlock, parsePem } from "../../pki/pem.ts";
 import type { FoundFile, ObjectReading } from "../facts.ts";
 
 /** A longer list of certificates is a bundle of public CAs, which would take longer to parse than the rest of the node. */
 const maxChainLength = 10;
+const derSequence = 0x30;
 
 /** Describes a file, or returns null if it is gone. `subjects` are those of the CAs that the node is known to have. */
 export function parseFoundFile(reading: ObjectReading, subjects: readonly Uint8Array[]): FoundFile | null {
@@ -20,12 +22,17 @@ export function parseFoundFile(reading: ObjectReading, subjects: readonly Uint8A
   if (!isBlank && (isNamedKubeconfig || asBuffer(bytes).includes("certificate-authority-data"))) {
     const kubeconfig = attempt(() => parseKubeconfig(bytes));
     // Any other file may be a template or a manifest.
-    if (isAppError(kubeconfig)) return isNamedKubeconfig ? { state: "damaged", address } : null;
+    if (isAppError(kubeconfig))
+      return isNamedKubeconfig || isInHome(address.path) ? { state: "damaged", address } : null;
+    if (isInHome(address.path) && hasTruncatedUser(kubeconfig)) return { state: "damaged", address };
     const bundles = kubeconfig.clusters.flatMap(({ name: cluster, authority }) =>
       authority.form === "embedded" ? { cluster, certificates: parse(parsePem(authority.pem).blocks) } : [],
     );
     return { state: "present", address, object, codec: "kubeconfig", bundles, isSingle: false };
   }
+  // A certificate needs a copy of the bytes, because every reading is zeroed in case it holds a key.
+  if (bytes[0] === derSequence && !isAppError(attempt(() => parseCertificate(bytes))))
+    return { state: "der", address, certificate: parseCertificate(Uint8Array.from(bytes)) };
   const { blocks, faults } = parsePem(bytes);
   const wanted =
     blocks.length > maxChainLength ? blocks.filter((one) => mayBeOfCluster(one, subjects)) : blocks;
@@ -38,6 +45,16 @@ export function parseFoundFile(reading: ObjectReading, subjects: readonly Uint8A
   return isDamaged && /\.(?:crt|cert?|pem)$|kubeconfig$/.test(address.path)
     ? { state: "damaged", address }
     : null;
+}
+
+/** Checks whether a kubeconfig ends inside the certificate or key of its only user. Such a file can still be valid YAML. */
+export function hasTruncatedUser({ users: [user, ...others] }: Kubeconfig): boolean {
+  return (
+    others.length === 0 &&
+    [user?.certificate, user?.key].some(
+      (one) => one?.form === "embedded" && parsePem(one.pem).faults.some(({ kind }) => kind === "truncated"),
+    )
+  );
 }
 
 /** Checks cheaply whether a file is too large to hold a leaf certificate with its chain. */

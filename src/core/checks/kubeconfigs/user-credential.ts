@@ -1,6 +1,8 @@
 // Recognizes the client certificates of people. Kubernetes cannot revoke one, so it may have been left to expire on purpose. Pure.
 import { isIssued } from "../../model/pki/inventory.ts";
 import { isInHome } from "../../model/pki/kubeconfig-file.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import { extendedKeyUsages, subjectAltNames } from "../../pki/extensions.ts";
 import { commonName, parseName } from "../../pki/names.ts";
 import { findOriginalSlot, findUnreadableOriginal } from "../certificates/originals.ts";
 import type { Facts, SlotFacts } from "../facts.ts";
@@ -18,10 +20,25 @@ export function isComponentUser(user: string): boolean {
   return /^system:(?:node:|kube-(?:controller-manager|scheduler|proxy)$)/.test(user);
 }
 
-/** Returns the user of a kubeconfig in a home directory, if the cluster CA signed its certificate and that is not a copy. */
+const networkPluginUser = /^(?:system:)?(?:calico|cilium|flanneld?|kube-router)(?:-|$)/;
+
+/**
+ * Checks whether a certificate works only as a client, and not as a component. Guides for openssl and cfssl give a user every
+ * usage, but a server also needs a SAN.
+ */
+export function mayBeOfUser(leaf: Certificate): boolean {
+  const usages = extendedKeyUsages(leaf)?.usages ?? ["any"];
+  const allows = (usage: string): boolean => usages.some((one) => one === usage || one === "any");
+  const name = commonName(parseName(leaf.subjectDer)) ?? "";
+  const canServe = allows("serverAuth") && subjectAltNames(leaf).length > 0;
+  return allows("clientAuth") && !canServe && !isComponentUser(name) && !networkPluginUser.test(name);
+}
+
+/** Returns the user of a client certificate of the cluster CA that no service is known to use, and that is not a copy. */
 export function findPersonalUser(facts: Facts, stored: SlotFacts): string | null {
-  const { slot } = stored;
-  if (isIssued(slot) || !slot.optional || !isInHome(slot.name)) return null;
+  const { slot, certificate } = stored;
+  if (isIssued(slot) || !slot.optional || certificate.state !== "present") return null;
+  if (!isInHome(slot.name) && !(slot.isUntraced && mayBeOfUser(certificate.value.leaf))) return null;
   const user = findUserName(stored);
   if (user === null || isComponentUser(user) || !isSignedByCluster(facts, stored)) return null;
   const isCopy = findOriginalSlot(facts, stored) ?? findUnreadableOriginal(facts, stored);

@@ -1,7 +1,7 @@
 // Defines which files the search for certificates finds (ADR 0047). Keep in sync with docs/reference/discovery.md.
 
 /** Why a file or a directory was not searched completely. */
-export const searchGapCauses = ["unreadable", "network", "entries", "depth", "files"] as const;
+export const searchGapCauses = ["unreadable", "network", "entries", "depth", "files", "keystore"] as const;
 
 export interface SearchGap {
   readonly path: string;
@@ -40,11 +40,13 @@ export const searchPatterns = {
   entered: "*/etc */etc/* */conf* */cfg* *ssl* *tls* *pki* *cert* *kube* *k8s* *etcd*".split(" "),
   skipped: skippedNames.map((name) => `*/${name}`),
   /** Files and symlinks that are found by their name. */
-  named: ["*.crt", "*.cer", "*.cert", "*.pem", "*.key", "*kubeconfig", "*/.kube/config"],
+  named: "*.crt *.cer *.cert *.der *.pem *.key *.p12 *.pfx *.jks *kubeconfig */.kube/config".split(" "),
   /** The links to the public CAs. */
   skippedLinks: ["/etc/ssl/certs/*", "/etc/pki/tls/cert*", "/etc/ssl/cert.pem", "/etc/ssl/ca-bundle.pem"],
   /** Regular files that are found if they contain one of `searchMarkers`. */
-  inspected: "*.conf *config *.yaml *.yml */.kube/* */kubernetes/* */etcd/* */ssl/* */certs/*".split(" "),
+  inspected: "*.conf *config *.yaml *.yml */.kube/* */kubernetes/* */etcd/* */ssl/* *tls/* */certs/*".split(
+    " ",
+  ),
 } as const;
 
 export const searchMarkers: readonly string[] = [

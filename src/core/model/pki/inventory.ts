@@ -233,7 +233,11 @@ export type DiscoveryNote =
   | {
       readonly code:
         /** `detail` is the context that points to this cluster, or empty. */
-        "context-missing" | "kubeconfig-without-certificate" | "name-not-utf8" | "external-etcd";
+        | "context-missing"
+        | "kubeconfig-without-certificate"
+        | "found-kubeconfig-broken"
+        | "name-not-utf8"
+        | "external-etcd";
       readonly address: Address;
       readonly detail: string;
     };

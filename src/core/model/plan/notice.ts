@@ -233,6 +233,8 @@ export type Notice =
   | { readonly code: "unit-failed"; readonly node: string; readonly unit: string }
   /** The programs that use these certificates were not found, so the plan cannot restart them. */
   | { readonly code: "readers-unknown"; readonly slots: readonly SlotId[] }
+  /** A network plugin writes these copies of a renewed CA, so the run does not. */
+  | { readonly code: "plugin-copies-left"; readonly slots: readonly SlotId[] }
   /** API servers verify kubelets, so they reject these self-signed certificates even after a renewal. */
   | { readonly code: "kubelet-serving-untrusted"; readonly slots: readonly SlotId[] }
   /** Occurs only in plans that earlier releases stored. */

@@ -1,5 +1,6 @@
 // Reports where an old certificate stays in use after a run: other hard links to its file, programs that were not found, and failed
 // units. Pure.
+import { listPluginCopiesLeft } from "../../checks/certificates/ca-copies.ts";
 import { isKubeletServer } from "../../checks/certificates/kubelet-serving.ts";
 import type { Facts, SlotFacts } from "../../checks/facts.ts";
 import type { RestartDecision } from "../../model/cluster/live.ts";
@@ -107,6 +108,11 @@ export function foundCopyNotices(
     .filter((file) => file.state === "present" && objects.has(file.object))
     .flatMap(({ address: { node, path } }) => (findStoreOfAnchor(path) ? [] : `${node}${path}`));
   return slots.length === 0 ? [] : [{ code: "readers-unknown", slots }];
+}
+
+export function pluginCopyNotices(facts: Facts): readonly Notice[] {
+  const slots = listPluginCopiesLeft(facts).map(({ address: { node, path } }) => `${node}${path}`);
+  return slots.length === 0 ? [] : [{ code: "plugin-copies-left", slots }];
 }
 
 /** Checks whether a certificate is stored in an API object, whose readers are known: the workloads that mount it. */

@@ -17,6 +17,7 @@ import { filePhases } from "../common/file-phases.ts";
 import { buildGuards } from "../common/guards.ts";
 import {
   foundCopyNotices,
+  pluginCopyNotices,
   hardLinkNotices,
   podRestartNotices,
   unknownReaderNotices,
@@ -186,6 +187,7 @@ function draftPlan(
       ...manifestRestores.notices,
       ...hardLinkNotices(written),
       ...foundCopyNotices(facts, written),
+      ...pluginCopyNotices(facts),
       ...podRestartNotices(facts, [...renewed, ...following], live.restarts),
       ...unknownReaderNotices(facts, [...renewed, ...following]),
       ...(written.length > 0 ? reportOmittedNodes(facts, part) : []),

@@ -18,6 +18,7 @@ export function isBackupName(name: string): boolean {
   return (
     backupWord.test(name) ||
     date.test(name) ||
+    /^(?:kubernetes|pki|ssl|certs?)[-_.]?20\d\d(?:[-_.]?\d\d)?$/i.test(name) ||
     /^\.|~$|\.damaged$|^backups?$|\.backup|^(?:kubernetes|pki|ssl|certs?|ca)[-_]?(?:backup|bak|old)/i.test(
       name,
     )

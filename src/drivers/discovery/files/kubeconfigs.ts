@@ -1,5 +1,6 @@
 // Discovers kubeconfigs: those in the profile, copies in home directories, and unlisted ones next to them.
 import { posix } from "node:path";
+import { hasTruncatedUser } from "../../../core/checks/certificates/found-files.ts";
 import { chainsToAnchor } from "../../../core/checks/certificates/issuer-checks.ts";
 import { type OwnContext, ownContext } from "../../../core/checks/certificates/own-context.ts";
 import { certificatesIn } from "../../../core/checks/observe.ts";
@@ -25,6 +26,7 @@ import {
   hasControlPlane,
 } from "../context.ts";
 import { findAuthorityFiles } from "./authority-files.ts";
+import { isBackupName } from "./backup-copies.ts";
 import { readCertificateFile } from "./find-issuer.ts";
 import { anyIdentity, nullIfEmpty } from "./observed-slot.ts";
 import { expandPattern } from "./patterns.ts";
@@ -58,16 +60,18 @@ export async function discoverKubeconfigs(discovery: Discovery, nodeName: string
     servers.push(...own.servers.map((url) => ({ url, path })));
   }
   for (const pattern of [...discovery.profile.copies.files, ...discovery.profile.copies.scan]) {
+    const isAnyName = posix.basename(pattern).includes("*");
     for (const path of await expandPattern(discovery, pattern)) {
       if (known.has(path)) continue;
       known.add(path);
-      slots.push(...(await copySlots(discovery, path)));
+      if (isAnyName && isBackupName(posix.basename(path))) continue;
+      slots.push(...(await copySlots(discovery, path, isAnyName ? "note as found" : "note")));
     }
   }
   for (const pattern of discovery.profile.copies.search ?? []) {
     for (const path of await expandPattern(discovery, pattern)) {
       if (!known.has(path) && (await isSignedHere(discovery, path)))
-        slots.push(...(await copySlots(discovery, path)));
+        slots.push(...(await copySlots(discovery, path, "note")));
       known.add(path);
     }
   }
@@ -147,18 +151,19 @@ async function anchorsOf(discovery: Discovery, name: string): Promise<readonly C
 
 /**
  * Reads and parses a kubeconfig. Returns undefined if the file is missing, unreadable or malformed. Pass `note` as `whenBroken` to
- * record a warning for an unreadable or malformed file. Otherwise the problem is left for the certificate checks to report.
+ * record a warning for an unreadable or malformed file, or `note as found` if the file may be unused.
+ * Otherwise the problem is left for the certificate checks to report.
  */
 export async function readKubeconfig(
   discovery: DiscoveryContext,
   path: string,
-  whenBroken: "told by its slot" | "note",
+  whenBroken: "told by its slot" | "note" | "note as found",
 ): Promise<Kubeconfig | undefined> {
   const reading = await discovery.view.read(path);
   const address = addressAt(discovery.view, path);
   // The output of `perennial collect` does not include every path where a copy may be.
   const isUnknown = reading.state === "unreadable" && hasReason(reading.reason, "not-collected");
-  if (reading.state === "unreadable" && whenBroken === "note" && !isUnknown) {
+  if (reading.state === "unreadable" && whenBroken !== "told by its slot" && !isUnknown) {
     discovery.notes.push({ code: "kubeconfig-unreadable", address, detail: reading.reason });
   }
   if (reading.state !== "present") return undefined;
@@ -166,6 +171,8 @@ export async function readKubeconfig(
     return parseKubeconfig(reading.bytes);
   } catch (error) {
     if (!isAppError(error)) throw error;
+    if (whenBroken === "note as found" && !isEnvironment(reading.bytes))
+      discovery.notes.push({ code: "found-kubeconfig-broken", address, detail: "" });
     if (whenBroken === "note" && !isEnvironment(reading.bytes))
       discovery.notes.push({ code: "kubeconfig-broken", address, detail: toReasonWithLine(error) });
     return undefined;
@@ -307,9 +314,21 @@ export async function readKubeconfigUserSlots(
  * Returns a slot for each user of a kubeconfig copy that has a certificate. The kubeconfig that it was copied from is determined
  * later.
  */
-async function copySlots(discovery: Discovery, path: string): Promise<readonly CertificateSlot[]> {
-  const kubeconfig = await readKubeconfig(discovery, path, "note");
+async function copySlots(
+  discovery: Discovery,
+  path: string,
+  whenBroken: "note" | "note as found",
+): Promise<readonly CertificateSlot[]> {
+  const kubeconfig = await readKubeconfig(discovery, path, whenBroken);
   if (!kubeconfig) return [];
+  if (whenBroken === "note as found" && hasTruncatedUser(kubeconfig)) {
+    discovery.notes.push({
+      code: "found-kubeconfig-broken",
+      address: addressAt(discovery.view, path),
+      detail: "",
+    });
+    return [];
+  }
   const { node } = discovery.view;
   const originals = discovery.profile.kubeconfigs.filter((description) => description.role !== "kubelet");
   const preferred = [...discovery.profile.copies.of, ...originals.map((description) => description.name)];

@@ -7,13 +7,22 @@ import type { RunningCommand } from "../../../core/model/cluster/processes.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 import type { FoundCommand } from "./commands.ts";
 
+/** Without pam_systemd, a login session stays in the unit that accepted it. */
+const loginUnit = /^(?:sshd?|dropbear|(?:\w+-)?getty|user)[@.]/;
+/** If a unit or a cron job runs one of these, its own definition names the file. */
+const clientTool = /^(?:kubectl(?:-.+)?|oc|helm|k9s|stern|etcdctl|calicoctl|curl|wget)$/;
+
+function isService({ unit, words }: RunningCommand): boolean {
+  return unit !== null && !loginUnit.test(unit) && !clientTool.test(posix.basename(words[0] ?? ""));
+}
+
 /**
- * Returns the command lines of programs, other than Kubernetes components, that run as root. Other users are excluded because any
- * user could otherwise get a certificate renewed by starting a process that refers to it.
+ * Returns the command lines of services, other than Kubernetes components, that run as root. Other processes are excluded because
+ * a user's credential would otherwise be renewed just because it is in use.
  */
 export async function commandsOfOthers(view: NodeView): Promise<readonly FoundCommand[]> {
   return (await otherProcesses(view))
-    .filter(({ uid }) => uid === 0)
+    .filter((one) => one.uid === 0 && isService(one))
     .map(({ pid, words, folder, unit }) => ({
       name: `${posix
         .basename(words[0] ?? "")

@@ -18,11 +18,15 @@ import { type LeafContext, withUntracedLeaves } from "./untraced-leaves.ts";
 
 /**
  * Searches the node, and adds the cluster's leaf certificates to `slots`. The other files are evaluated later, because a worker's
- * copy of a CA is recognized only together with the control plane. `named` are the files that processes or earlier runs refer to.
+ * copy of a CA is recognized only together with the control plane. `named` are the files that processes refer to.
+ * `userFiles` count as found wherever they are.
  */
 export async function withFoundFiles(
   discovery: Discovery,
-  known: Omit<LeafContext, "anchors"> & { readonly named: readonly string[] },
+  known: Omit<LeafContext, "anchors"> & {
+    readonly named: readonly string[];
+    readonly userFiles: readonly string[];
+  },
   slots: readonly CertificateSlot[],
 ): Promise<Pick<NodeInventory, "certificates" | "filesOfOtherNodes" | "search">> {
   const { view, profile, notes } = discovery;
@@ -36,9 +40,11 @@ export async function withFoundFiles(
     ...profile.kubeconfigs.map(({ path }) => expandPathTemplate(discovery, path)),
     // The validity of a certificate that only verifies tokens is irrelevant.
     ...context.tokenKeys,
-    ...notes.flatMap(({ code, address }) => (code === "kubeconfig-broken" ? address.path : [])),
+    ...notes.flatMap(({ code, address }) =>
+      code === "kubeconfig-broken" || code === "found-kubeconfig-broken" ? address.path : [],
+    ),
   ]);
-  const candidates = paths.filter((path) => !ignored.has(path));
+  const candidates = distinct([...paths, ...known.userFiles]).filter((path) => !ignored.has(path));
   const { isBackup, ...leaves } = await withUntracedLeaves(discovery, context, { slots, paths: candidates });
   const taken = [...leaves.certificates, ...(leaves.filesOfOtherNodes ?? [])].flatMap((slot) => [
     getSlotPath(slot),

@@ -1,6 +1,7 @@
 // Reads the certificates in found files and kubeconfigs.
-import { isLargeBundle } from "../../../core/checks/certificates/found-files.ts";
+import { hasTruncatedUser, isLargeBundle } from "../../../core/checks/certificates/found-files.ts";
 import type { CertificateSlot } from "../../../core/model/pki/inventory.ts";
+import { isInHome } from "../../../core/model/pki/kubeconfig-file.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
 import { commonName, parseName } from "../../../core/pki/names.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
@@ -8,6 +9,7 @@ import type { DiscoveryContext } from "../context.ts";
 import { readCertificates } from "../files/adopt.ts";
 import type { StoredLeaf } from "../files/backup-copies.ts";
 import { readCertificateFile } from "../files/find-issuer.ts";
+import { readKubeconfig } from "../files/kubeconfigs.ts";
 import { getSlotPath } from "../files/observed-slot.ts";
 import { slotsInFile } from "../files/stored-credentials.ts";
 
@@ -40,6 +42,8 @@ export async function readLeaves(
     paths.map(async (path) => {
       const reading = await view.read(path);
       if (reading.state !== "present" || isLargeBundle(reading.bytes)) return [];
+      const kubeconfig = isInHome(path) && (await readKubeconfig(discovery, path, "told by its slot"));
+      if (kubeconfig && hasTruncatedUser(kubeconfig)) return [];
       const chain = await readCertificateFile(view, path);
       return chain.length === 0 || belongs(path, chain) ? slotsInFile(discovery, path) : [];
     }),

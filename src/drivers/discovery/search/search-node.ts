@@ -19,6 +19,7 @@ const fixedDirectories: readonly string[] = [
   "/opt",
   "/srv",
   "/root/.kube",
+  "/var/lib/kube-router",
   ...trustStores.map(({ anchors }) => anchors).filter((path) => !path.startsWith("/etc/")),
 ];
 
@@ -41,24 +42,40 @@ export interface FoundPaths extends SearchResult {
 export async function searchNode(view: NodeView, known: readonly string[] = []): Promise<FoundPaths> {
   const usual = await Promise.all([
     searchIn(view, fixedDirectories),
-    listDirectoryOrEmpty(view, "/home").then((names) =>
-      searchIn(
-        view,
-        names.filter((name) => !hasInvalidUtf8(name)).map((name) => `/home/${name}/.kube`),
-      ),
-    ),
+    searchHomes(view),
     listMountedPaths(view).then((paths) => searchIn(view, paths)),
   ]);
   const missed = await listMissedDirectories(view, known, new Set(usual.flatMap(({ paths }) => paths)));
   const results = [...usual, await searchIn(view, missed)];
+  const isNearCluster = (path: string): boolean =>
+    path.startsWith("/etc/kubernetes/") || known.some((one) => posix.dirname(one) === posix.dirname(path));
   return {
     paths: distinct([...results.flatMap(({ paths }) => paths), ...(await pathsOfOthers(view))]),
     keys: distinct(results.flatMap(({ keys }) => keys)),
     gaps: distinctBy(
-      results.flatMap(({ gaps }) => gaps),
+      results
+        .flatMap(({ gaps }) => gaps)
+        .filter(({ path, cause }) => cause !== "keystore" || isNearCluster(path)),
       ({ path }) => path,
     ),
   };
+}
+
+/** Searches the `.kube` directories. Users of a directory service are not in /etc/passwd, so /home is listed too. */
+async function searchHomes(view: NodeView): Promise<FoundPaths> {
+  const path = "/etc/passwd";
+  const [names, passwd] = await Promise.all([listDirectoryOrEmpty(view, "/home"), view.read(path)]);
+  const accounts = passwd.state === "present" ? Buffer.from(passwd.bytes).toString().split("\n") : [];
+  const directories = [
+    ...names.map((name) => `/home/${name}`),
+    ...accounts.map((line) => line.split(":")[5] ?? ""),
+  ]
+    .filter((home) => home.startsWith("/") && !/^\/(?:root$|dev|proc)\b/.test(home) && !hasInvalidUtf8(home))
+    .map((home) => posix.join(home, ".kube"));
+  const found = await searchIn(view, distinct(directories));
+  return (await isReadable(view, path))
+    ? found
+    : { ...found, gaps: [...found.gaps, { path, cause: "unreadable" }] };
 }
 
 function isSearchable(directory: string): boolean {
@@ -99,7 +116,7 @@ async function searchIn(view: NodeView, directories: readonly string[]): Promise
   const all = distinct(result.paths.filter(isWanted))
     .toSorted()
     .toSorted((one, other) => findTop(one) - findTop(other));
-  const files = all.filter((path) => !isKeyName(path));
+  const files = all.filter((path) => !isKeyName(path) && !isKeystoreName(path));
   const paths = files.slice(0, searchLimits.files);
   const omitted = files.slice(searchLimits.files).map((path) => directories[findTop(path)] ?? path);
   // Listing a directory records why it is unreadable; see unlisted-directories.ts.
@@ -114,6 +131,7 @@ async function searchIn(view: NodeView, directories: readonly string[]): Promise
     gaps: [
       ...result.gaps.filter(({ path }) => isWanted(path)),
       ...paths.filter((_, index) => !isRead[index]).map((path): SearchGap => ({ path, cause: "unreadable" })),
+      ...all.filter(isKeystoreName).map((path): SearchGap => ({ path, cause: "keystore" })),
       ...omitted.map((path): SearchGap => ({ path, cause: "files" })),
     ],
   };
@@ -127,4 +145,8 @@ async function isReadable(view: NodeView, path: string): Promise<boolean> {
 
 function isKeyName(path: string): boolean {
   return /\.key$|(?:[-_./]|priv)key\d*\.pem$/.test(path);
+}
+
+function isKeystoreName(path: string): boolean {
+  return /\.(?:p12|pfx|jks)$/.test(path);
 }

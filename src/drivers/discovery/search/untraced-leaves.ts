@@ -1,6 +1,7 @@
 // Selects the found files with a leaf certificate of the cluster that no known program uses. They are renewed only if the
 // operator specifies them. Kubernetes cannot revoke a client certificate, so one may have been left to expire on purpose.
 import { posix } from "node:path";
+import { isWrittenByCalico } from "../../../core/checks/certificates/found-certificates.ts";
 import { chainsToAnchor, hasMatchingKey } from "../../../core/checks/certificates/issuer-checks.ts";
 import { readKeyAt } from "../../../core/checks/observe.ts";
 import { addressAt, formatAddress } from "../../../core/model/address.ts";
@@ -51,7 +52,7 @@ export async function withUntracedLeaves(
     ...traced.flatMap((slot) => [getSlotPath(slot), slot.namedBy?.file.path]),
     ...context.authorities.map(({ certificate }) => certificate.path),
   ]);
-  const untraced = paths.filter((path) => !known.has(path));
+  const untraced = paths.filter((path) => !known.has(path) && !isWrittenByCalico(path));
   const isInstallerCopy = (path: string): boolean =>
     isOfOtherNode(path, view.node, listed) &&
     traced.some((slot) => posix.dirname(getSlotPath(slot)) === posix.dirname(path));

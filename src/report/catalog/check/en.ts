@@ -19,6 +19,7 @@ export const check = {
   severities,
   colon: ": ",
   comma: ", ",
+  searched: "The search covers /etc, ~/.kube, parts of /opt and /srv, and paths in use, not the whole disk.",
   sharedProblem: (cause: string) =>
     `${cause}; the certificates of these nodes were not checked and cannot be renewed`,
   onNodes: (names: string, nodes: string) => `${names} (on each of ${nodes})`,

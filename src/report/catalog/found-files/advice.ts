@@ -52,7 +52,15 @@ export const foundFilesAdvice = {
   findings: {
     "ca-copy-outdated": adviseCaCopy,
     "found-file-unusable": adviseUnusable,
-    "search-incomplete": adviseGap,
+    "found-certificate-due": ({ params: { kind }, path }) => [
+      kind === "calico"
+        ? note("renew-calico-secret")
+        : note(kind === "of-intermediate" ? "reissue-with-intermediate" : "reissue-with-cluster-ca", {
+            path,
+          }),
+    ],
+    "search-incomplete": (subject) =>
+      subject.params.limit === "keystore" ? [note("list-keystore")] : adviseGap(subject),
   },
   groups: {
     "found-file-unusable": (subjects) =>

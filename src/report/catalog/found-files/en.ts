@@ -16,7 +16,17 @@ const limits = {
   entries: "it has too many entries",
   depth: "its directories are nested too deeply",
   files: "it has too many certificate files",
+  keystore: "Perennial does not read keystores",
 };
+
+const kinds = {
+  calico: "Calico's client certificate for etcd",
+  der: "a certificate in DER format",
+  intermediate: "an intermediate CA",
+  "of-intermediate": "signed by an intermediate CA",
+};
+
+const orMove = "If the file is unused, move it to a directory named old, which Perennial ignores";
 
 export const foundFilesWords = {
   findings: {
@@ -29,9 +39,21 @@ export const foundFilesWords = {
         "edit-ca-copy": (p: Texts<"path" | "source">) =>
           `replace the old CA certificate in ${p.path} with the one in ${p.source}, and then restart the programs that read it`,
         "restart-plugin-for-ca": (p: Texts<"path">) =>
-          `restart the network plugin's pod on this node, which writes ${p.path} when it starts`,
+          `restart the network plugin's pod on this node, which writes ${p.path} when it starts. If it takes the CA from a Secret, update that first`,
         "regenerate-trust-store":
           "regenerate the system's CA bundle, and then restart the programs that use it to reach the cluster",
+      },
+    },
+    "found-certificate-due": {
+      meaning: "A certificate of the cluster that Perennial does not renew has expired or expires soon.",
+      message: ({ params, at }) =>
+        `${params.path} (${kinds[params.kind]}) ${params.notAfter < at ? "expired" : "expires"} on ${formatDate(params.notAfter)}`,
+      actions: {
+        "renew-calico-secret": `put a valid certificate and key in Calico's Secret (usually calico-etcd-secrets), and restart this node's calico-node pod, which copies them to the node. ${orMove}`,
+        "reissue-with-cluster-ca": (p: Texts<"path">) =>
+          `the administrator who has the key of the cluster's CA has to reissue ${p.path}. ${orMove}`,
+        "reissue-with-intermediate": (p: Texts<"path">) =>
+          `the administrator of the intermediate CA has to reissue ${p.path}. ${orMove}`,
       },
     },
     "found-file-unusable": {
@@ -52,7 +74,10 @@ export const foundFilesWords = {
       message: ({ params }) =>
         `${params.path} was not fully searched for certificates: ${limits[params.limit]}`,
       many: (views) => `${views.length} paths could not be read, and were not searched for certificates`,
-      actions: { "inspect-unsearched": "if a certificate of the cluster is stored there, check it directly" },
+      actions: {
+        "inspect-unsearched": "if a certificate of the cluster is stored there, check it directly",
+        "list-keystore": "check its expiry dates with keytool or openssl",
+      },
     },
   },
 } satisfies TopicWords;

@@ -16,7 +16,17 @@ const limits = {
   entries: "目录项过多",
   depth: "目录层级过深",
   files: "证书文件过多",
+  keystore: "Perennial 不读取 keystore",
 };
+
+const kinds = {
+  calico: "Calico 访问 etcd 的客户端证书",
+  der: "DER 格式的证书",
+  intermediate: "中间 CA",
+  "of-intermediate": "由中间 CA 签发",
+};
+
+const orMove = "若文件已不再使用，请移到名为 old 的目录，Perennial 会忽略该目录";
 
 export const foundFilesWords: Translation<typeof englishWords> = {
   findings: {
@@ -27,8 +37,19 @@ export const foundFilesWords: Translation<typeof englishWords> = {
       actions: {
         "update-ca-copy": "更新该副本，然后重启读取它的程序",
         "edit-ca-copy": (p) => `把 ${p.path} 中的旧 CA 证书替换为 ${p.source} 中的证书，然后重启读取它的程序`,
-        "restart-plugin-for-ca": (p) => `重启该节点上网络插件的 Pod，它会在启动时写入 ${p.path}`,
+        "restart-plugin-for-ca": (p) =>
+          `重启该节点上网络插件的 Pod，它会在启动时写入 ${p.path}。如果它从 Secret 获取 CA，请先更新该 Secret`,
         "regenerate-trust-store": "重新生成系统的 CA 证书包，然后重启通过它访问集群的程序",
+      },
+    },
+    "found-certificate-due": {
+      meaning: "集群中某个不由 Perennial 续期的证书已过期或即将过期。",
+      message: ({ params, at }) =>
+        `${params.path}（${kinds[params.kind]}）${params.notAfter < at ? "已" : "将"}于 ${date(params.notAfter)} 过期`,
+      actions: {
+        "renew-calico-secret": `把有效的证书和私钥写入 Calico 的 Secret（通常是 calico-etcd-secrets），然后重启该节点的 calico-node Pod，它会把这些文件复制到节点上。${orMove}`,
+        "reissue-with-cluster-ca": (p) => `请持有集群 CA 私钥的管理员重新签发 ${p.path}。${orMove}`,
+        "reissue-with-intermediate": (p) => `请中间 CA 的管理员重新签发 ${p.path}。${orMove}`,
       },
     },
     "found-file-unusable": {
@@ -48,7 +69,10 @@ export const foundFilesWords: Translation<typeof englishWords> = {
       meaning: "证书搜索达到了某项上限，或无法读取某个文件。",
       message: ({ params }) => `未完整搜索 ${params.path} 中的证书：${limits[params.limit]}`,
       many: (views) => `有 ${views.length} 个路径无法读取，未搜索其中的证书`,
-      actions: { "inspect-unsearched": "如果其中存有集群的证书，请直接检查该文件" },
+      actions: {
+        "inspect-unsearched": "如果其中存有集群的证书，请直接检查该文件",
+        "list-keystore": "请用 keytool 或 openssl 检查其中证书的过期时间",
+      },
     },
   },
 };

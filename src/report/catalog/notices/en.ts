@@ -63,6 +63,7 @@ export const leftBehind: MessagesOf<
         | "hard-links-split"
         | "pod-restart-needed"
         | "readers-unknown"
+        | "plugin-copies-left"
         | "unit-failed";
     }
   >
@@ -74,6 +75,8 @@ export const leftBehind: MessagesOf<
   "pod-restart-needed": (n) =>
     `container ${n.container} of pod ${n.namespace}/${n.pod} on ${n.node} keeps the old certificate until you restart the container`,
   "unit-failed": (n) => `${n.unit} on ${n.node} is in the failed state, and the run does not start it`,
+  "plugin-copies-left": (n) =>
+    `the old CA certificate stays in ${n.slots.join(", ")} until the network plugin's pod restarts. If the plugin takes the CA from a Secret, update that first`,
   "readers-unknown": (n) =>
     `no process was found that reads ${n.slots.join(", ")}. Any pod or service that uses ${n.slots.length === 1 ? "it" : "them"} needs a restart after the renewal`,
 };

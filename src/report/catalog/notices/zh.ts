@@ -53,6 +53,8 @@ export const leftBehind: typeof englishLeftBehind = {
   "pod-restart-needed": (n) =>
     `${n.node} 上 Pod ${n.namespace}/${n.pod} 的容器 ${n.container} 在手动重启之前会继续使用旧证书`,
   "unit-failed": (n) => `${n.node} 上的 ${n.unit} 处于失败状态，本次运行不会启动它`,
+  "plugin-copies-left": (n) =>
+    `在网络插件的 Pod 重启之前，${n.slots.join("、")} 中仍是旧的 CA 证书。如果插件从 Secret 获取 CA，请先更新该 Secret`,
   "readers-unknown": (n) => `未找到读取 ${n.slots.join("、")} 的进程。续期后请重启使用这些证书的 Pod 或服务`,
 };
 

@@ -10,7 +10,7 @@ export const obstaclesWords = {
     "renew-untraced":
       "no process was found that uses this certificate. If the file is unused, move it to a directory named old, which Perennial ignores. Otherwise, renew it explicitly",
     "renew-user": (p: Texts<"user">) =>
-      `if user ${p.user} no longer needs access, remove the user from the kubeconfig. Otherwise, renew the certificate explicitly`,
+      `if the user or program ${p.user} no longer needs access, remove its kubeconfig entry or move the file to a directory named old. Otherwise, renew the certificate explicitly`,
     "observed-unused":
       "Perennial only monitors this certificate: its issuer must renew it. If no process reads the file, move the file to another directory",
     "observed-in-use": (p: Texts<"field" | "source">) =>

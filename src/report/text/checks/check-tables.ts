@@ -83,6 +83,7 @@ export function otherTable(context: TableContext): string {
  */
 export function findOriginalRow(row: CertificateRow, result: CheckResult): CertificateRow | null {
   if (row.management !== "copy") return null;
+  if (result.findings.some(({ code, slot }) => code === "copy-of-nothing" && slot === row.slot)) return null;
   const originals = result.certificates
     .filter((other) => other.management !== "copy")
     .toSorted((a, b) => Number(b.node === row.node) - Number(a.node === row.node));

@@ -33,6 +33,9 @@ export function renderCheck(result: CheckResult, options: CheckTextOptions): str
     result.authorities.length > 0 ? authorityTable(context) : "",
     otherTable(context),
     kubeconfigTable(context),
+    wide && result.certificates.some(({ path }) => path.startsWith("/"))
+      ? `${wrapText(messages.check.searched, width ?? Number.POSITIVE_INFINITY)}\n`
+      : "",
     ...inClusterParts(result, options),
     renderFindings(result, options),
     `${renderCoverage(result, options)}${wrapText(summaryLine(result, options), options.width ?? Number.POSITIVE_INFINITY)}\n${renderNextStep(result, options)}`,

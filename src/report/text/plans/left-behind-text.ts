@@ -28,6 +28,7 @@ export function leftBehindLines(
     if (notice.code === "pod-restart-needed") return explained(text[notice.code](safeData(notice)));
     if (notice.code === "hard-links-split") return [text[notice.code](safeData(notice))];
     if (notice.code === "readers-unknown") return [text[notice.code](safeData(notice))];
+    if (notice.code === "plugin-copies-left") return [text[notice.code](safeData(notice))];
     return notice.code === "unit-failed" ? advice(notice) : [];
   });
 }

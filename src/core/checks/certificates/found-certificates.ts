@@ -1,0 +1,54 @@
+// Reports the due certificates among the found files, which Perennial does not renew. Pure.
+import type { AnyFinding } from "../../model/checks/finding.ts";
+import { expiresWithin } from "../../model/pki/validity.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import { equalBytes } from "../../pki/der.ts";
+import { isAuthority } from "../../pki/verify.ts";
+import type { Facts, FoundFile } from "../facts.ts";
+import { createFileFindingFactory } from "../finding-factory.ts";
+import { chainsToAnchor } from "./issuer-checks.ts";
+
+type Kind = "calico" | "der" | "intermediate" | "of-intermediate";
+
+declare module "../../model/checks/finding.ts" {
+  interface FindingParams {
+    "found-certificate-due": { readonly path: string; readonly notAfter: number; readonly kind: Kind };
+  }
+}
+
+/** Checks whether calico-node overwrites the file from its Secret when it starts, which would undo a renewal. */
+export function isWrittenByCalico(path: string): boolean {
+  return path.includes("/cni/net.d/calico-tls/");
+}
+
+export function checkFoundCertificates(facts: Facts, withinMs: number): readonly AnyFinding[] {
+  return (facts.foundFiles ?? []).flatMap((file) => {
+    const [first] = listCertificates(file);
+    if (first === undefined || !expiresWithin(first, facts.at, withinMs)) return [];
+    const kind = classify(facts, file, first);
+    if (kind === null) return [];
+    const params = { path: file.address.path, notAfter: first.notAfter, kind };
+    return createFileFindingFactory(file.address)("found-certificate-due", "warning", params);
+  });
+}
+
+function listCertificates(file: FoundFile): readonly Certificate[] {
+  if (file.state === "der") return [file.certificate];
+  return file.state === "present" && file.codec === "pem" ? (file.bundles[0]?.certificates ?? []) : [];
+}
+
+/** Returns null if the certificate is unrelated to the cluster, or if other checks cover it. */
+function classify(
+  { authorities, foundFiles = [] }: Facts,
+  file: FoundFile,
+  certificate: Certificate,
+): Kind | null {
+  // A worker lacks etcd's CA, so the path has to suffice.
+  if (isWrittenByCalico(file.address.path) && !isAuthority(certificate)) return "calico";
+  const anchors = [...authorities.values()].flatMap(({ signing }) => signing ?? []);
+  if (!chainsToAnchor(certificate, foundFiles.flatMap(listCertificates), anchors)) return null;
+  if (!chainsToAnchor(certificate, [], anchors)) return "of-intermediate";
+  if (file.state === "der") return "der";
+  const isCaCopy = anchors.some(({ spkiDer }) => equalBytes(spkiDer, certificate.spkiDer));
+  return isAuthority(certificate) && !isCaCopy ? "intermediate" : null;
+}
