@@ -63,7 +63,7 @@ import { readPods } from "./processes/static-pods.ts";
 import { selectNodeAuthorities, selectNodeCertificates, isEtcdRunByUnit } from "./profile-parts.ts";
 import { findIdentifyingFile } from "./recognize.ts";
 import { withFoundFiles } from "./search/found-files.ts";
-import { selectUserFiles } from "./search/user-files.ts";
+import { selectUserFiles, withoutUserFiles } from "./search/user-files.ts";
 
 /**
  * Checks whether a profile (the description of a Kubernetes distribution) matches the node. The node must satisfy the profile's detection
@@ -203,14 +203,15 @@ export async function discoverNode(
       : [];
   const socket = runtimeEndpointOf(kubelet)?.replace(/^unix:(?:\/\/)?/, "");
   const pods = await findMountingPods(view, processes, socket);
-  const ofProcesses = await namedSlots(discovery, processes, pathsOf(shown, authorities));
+  const services = await withoutUserFiles(discovery, processes, authorities);
+  const ofProcesses = await namedSlots(discovery, services, pathsOf(shown, authorities));
   // The plugins' directories have their own rules for copies.
   const podFiles = pods.flatMap(({ files }) => files).filter(({ path }) => !isInPluginDirectory(path));
   const named = [
     ...ofProcesses,
     ...(await namedSlots(discovery, [{ files: podFiles }], pathsOf([...shown, ...ofProcesses], authorities))),
   ];
-  const files = [...processes.flatMap((process) => process.files), ...podFiles];
+  const files = [...services.flatMap((process) => process.files), ...podFiles];
   const inUse = new Set((await findNamedSlots(view, files, [...shown, ...named])).map(({ id }) => id));
   const configured = await adoptInUse(adoption, [...shown, ...named], inUse);
   const ofPlugins = await networkPluginSlots(adoption, configured);

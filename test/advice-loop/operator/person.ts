@@ -34,8 +34,8 @@ interface Situation {
 interface Input {
   /** Returns the files for which the request is justified. */
   readonly needs: (situation: Situation) => readonly string[];
-  /** Set if the case continues, with these files from the backup or with signed CSRs. Otherwise, it ends here. */
-  readonly outcome?: "restored" | "signed";
+  /** Set if the case continues, with these files from the backup or their node, or with signed CSRs. Otherwise, it ends here. */
+  readonly outcome?: "restored" | "copied" | "signed";
 }
 
 function listBroken({ verdict }: Situation, only?: Defect): readonly string[] {
@@ -229,6 +229,18 @@ const inputs: Readonly<Record<string, Input>> = {
   },
   /** The content of a damaged or foreign file whose purpose no configuration shows. */
   "replace-found-file": { needs: listUnknownFiles, outcome: "restored" },
+  /** Whether a node without the CA's key may have another node's private key. */
+  "update-installer-copy": {
+    needs: (one) =>
+      (one.site.layout.unlisted?.leaves ?? [])
+        .filter(
+          ({ owner, certificate }) =>
+            owner === one.action.params["owner"] &&
+            listUnsignable({ ...one, sites: [one.site] }).includes(certificate),
+        )
+        .flatMap(({ certificate, key }) => [certificate, key]),
+    outcome: "copied",
+  },
   /** The content of a manifest. */
   "correct-manifest": {
     needs: (one) =>
@@ -308,9 +320,11 @@ export function supply(input: string, request: Request): "unjustified" | "suppli
   const needed = listSituations(request).flatMap((one) => needs(one).map((path) => ({ ...one, path })));
   if (needed.length === 0) return "unjustified";
   if (outcome === undefined) return "waiting";
-  for (const { site, backup, path } of outcome === "restored" ? needed : []) {
+  const owner = request.sites.find(({ layout }) => layout.node === request.action.params["owner"]);
+  for (const { site, backup, path } of outcome === "signed" ? [] : needed) {
+    const text = outcome === "copied" ? readText(owner!.root, path) : backup.get(path);
     rmSync(join(site.root, path), { force: true, recursive: true });
-    writeText(site.root, path, backup.get(path) ?? "");
+    writeText(site.root, path, text ?? "");
   }
   return "supplied";
 }

@@ -4,7 +4,7 @@ import type { Address } from "../../model/address.ts";
 import type { CertificateSlot } from "../../model/pki/inventory.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
-import { isSignedBy } from "../../pki/verify.ts";
+import { isSelfIssued, isSignedBy } from "../../pki/verify.ts";
 import { hasMatchingKey } from "../certificates/issuer-checks.ts";
 import { type Facts, namedAuthority, type SlotFacts } from "../facts.ts";
 
@@ -56,7 +56,7 @@ export function findInstallerCopy(facts: Facts, lost: SlotFacts): SlotFacts | un
     .flatMap((copy) =>
       copy.certificate.state === "present" ? { copy, leaf: copy.certificate.value.leaf } : [],
     )
-    .filter(({ copy, leaf }) => copy !== lost && isSignedBy(leaf, ca) && hasMatchingKey(leaf, copy.key))
+    .filter(({ copy, leaf }) => !isSelfIssued(leaf) && isSignedBy(leaf, ca) && hasMatchingKey(leaf, copy.key))
     .toSorted((a, b) => b.leaf.notAfter - a.leaf.notAfter)[0]?.copy;
 }
 

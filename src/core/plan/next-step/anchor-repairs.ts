@@ -3,6 +3,7 @@ import type { AuthorityFacts, Facts } from "../../checks/facts.ts";
 import type { FileRepair, NodeFile } from "../../model/checks/next-step.ts";
 import { findStoreOfAnchor } from "../../model/pki/trust-stores.ts";
 import type { Certificate } from "../../pki/certificate.ts";
+import { equalBytes } from "../../pki/der.ts";
 import { isSignedBy } from "../../pki/verify.ts";
 import { fileAt, isSameAuthority, leavesOf } from "../renew/right-keys.ts";
 
@@ -16,17 +17,22 @@ export function repairAnchors(repair: FileRepair, facts: Facts): readonly FileRe
 }
 
 /**
- * Returns the files of the trust store that have signed most of a node's certificates in the role of the CA at `file`, except for copies of
- * `right`. Any other CA may be trusted for another purpose.
+ * Returns the files of the trust store that a node has used as the CA at `file`, except for copies of `right`. Such a CA has signed
+ * most of the node's certificates, or is in `file` and has the name of `right`. Any other may be trusted for another purpose.
  */
 export function listAnchors(file: NodeFile, facts: Facts, right?: Certificate): readonly NodeFile[] {
-  const name = findAuthorityAt(file, facts)?.slot.name;
+  const stored = findAuthorityAt(file, facts);
+  const name = stored?.slot.name;
   const leaves = leavesOf(
     [...facts.slots.values()].filter(({ slot }) => slot.node === file.node && slot.authority === name),
   );
+  const isStoredNamesake = (ca: Certificate): boolean =>
+    stored?.signing != null &&
+    isSameAuthority(ca, stored.signing) &&
+    equalBytes(ca.subjectDer, (right ?? ca).subjectDer);
   const isWanted = (ca: Certificate): boolean =>
     !(right && isSameAuthority(ca, right)) &&
-    leaves.filter((leaf) => isSignedBy(leaf, ca)).length * 2 > leaves.length;
+    (leaves.filter((leaf) => isSignedBy(leaf, ca)).length * 2 > leaves.length || isStoredNamesake(ca));
   return (facts.foundFiles ?? [])
     .filter(({ address }) => address.node === file.node && findStoreOfAnchor(address.path) !== undefined)
     .filter(

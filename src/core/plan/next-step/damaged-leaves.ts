@@ -133,6 +133,7 @@ function findState(
   }
   if (code === "certificate-missing" || code === "kubeconfig-missing")
     return refusals.some((one) => listUnrecreatable(facts, one).length > 0) ? "missing" : null;
-  if (code === "file-truncated" && params.repair !== undefined) return null;
+  const repair = code === "file-truncated" ? params.repair?.code : undefined;
+  if (repair !== undefined && (repair !== "renew-from-control-plane" || isWorkersOnly(facts))) return null;
   return stored.state === "broken" && isRefused("certificate-damaged") ? "move-aside" : null;
 }

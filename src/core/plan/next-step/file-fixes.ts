@@ -42,8 +42,13 @@ export function fixFilesStep(facts: Facts, findings: readonly AnyFinding[]): Nex
  * longer apply afterwards.
  */
 export function withBlockingFixes(step: NextStep, facts: Facts, findings: readonly AnyFinding[]): NextStep {
-  const fixes = listOwnFiles(findings).filter((one) => isBlocking(one, facts));
+  // The operator may never find a lost file, so the other fixes do not wait for it.
+  const isLost =
+    step.code === "restore-certificates" ||
+    (step.code === "resolve-finding" && step.finding.code === "link-dangling") ||
+    (step.code === "restore-lost-files" && !step.isDisputed);
+  const fixes = listOwnFiles(findings).filter((one) => isBlocking(one, facts) || (isLost && canWait(one)));
   if (fixes.length === 0 || step.code === "none") return step;
   const isExplanation = step.code === "resolve-refusals" || step.code === "resolve-finding";
-  return (isExplanation ? fixFilesStep(facts, findings) : null) ?? { ...step, fixes };
+  return (isExplanation && !isLost ? fixFilesStep(facts, findings) : null) ?? { ...step, fixes };
 }

@@ -9,7 +9,7 @@ import { hasChanges } from "../common/steps.ts";
 import { repairSharedFiles, replacedAuthorities } from "../renew/shared-file-repairs.ts";
 import { repairAnchors } from "./anchor-repairs.ts";
 import { listLostForRestarts } from "./damage-steps.ts";
-import { classifyDamagedLeaves } from "./damaged-leaves.ts";
+import { classifyDamagedLeaves, repairInstallerCopies } from "./damaged-leaves.ts";
 import { findDispute } from "./disputed-files.ts";
 import { copyRenewedAuthorities } from "./missed-ca-renewal.ts";
 import {
@@ -37,7 +37,9 @@ export function recoveryStep(situation: SituationWithFacts): NextStep {
   const repairs = [...shared.filter((one) => one.code !== "lost"), ...outdated, ...leaves.repairs];
   // The manifests name the files. Without one, a file may only seem to be missing from its default path.
   const unparsed = resolve(findings.find(({ code }) => code === "manifest-broken"));
-  if (repairs.length > 0) return unparsed ?? repairStep(repairs, situation);
+  // These can wait, but cost no further step if files are copied anyway.
+  const extra = repairs.some((one) => "from" in one) ? repairInstallerCopies(facts, onNodes) : [];
+  if (repairs.length > 0) return unparsed ?? repairStep([...repairs, ...extra], situation);
   const renewal = renewalStep(situation);
   const dispute = findDispute(facts, onNodes);
   if (dispute && !(dispute.canWait && renewal?.code === "renew")) return unparsed ?? dispute.step;

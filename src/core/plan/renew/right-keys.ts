@@ -56,17 +56,19 @@ export function rightCertificate(copies: readonly AuthorityFacts[], facts: Facts
   // If the leaf certificates are damaged too, the CA that the kubeconfigs agree on is the only evidence.
   const [first] = distinct;
   if (leaves.length === 0 && distinct.length === 1 && first?.isEmbedded === true) return first;
-  const best = strictlyBest(distinct, ({ certificate }) => {
-    const signed = leaves.filter((leaf) => isSignedBy(leaf, certificate)).length;
-    const holders = copies.filter(
-      ({ signing, key }) =>
-        signing !== null && [signing, certificate].every((one) => isKeyOf(one.spkiDer, key)),
-    );
-    // The front proxy's CA signs one certificate per node, so one damaged file causes a tie. Most nodes then decide.
-    return signed > 0 && holders.length > 1 && holders.length * 2 > copies.length ? signed + 0.5 : signed;
-  });
+  const countSigned = ({ certificate }: Candidate): number =>
+    leaves.filter((leaf) => isSignedBy(leaf, certificate)).length;
+  const best = strictlyBest(distinct, countSigned);
   const voters = copies.filter(({ slot }) => !outdated.has(slot.node));
-  return best && isContested(best, distinct, voters, facts) ? undefined : best;
+  if (best && !isContested(best, distinct, voters, facts)) return best;
+  // The front proxy's CA signs one certificate per node, so one damaged file causes a tie. Most control-plane nodes then decide.
+  const ofControlPlane = copies.filter(({ slot }) => workerFlag(facts, slot.node).isWorker !== true);
+  return distinct.find((one) => {
+    const holders = ofControlPlane.filter(
+      ({ signing }) => signing !== null && isSameAuthority(signing, one.certificate),
+    );
+    return countSigned(one) > 0 && holders.length > 1 && holders.length * 2 > ofControlPlane.length;
+  });
 }
 
 /**
@@ -104,12 +106,21 @@ export function rightTokenKey(copies: readonly KeyPairFacts[]): Uint8Array | und
       ...(publicKeys.state === "present" ? publicKeys.value : []),
     ])
     .filter((key, index, all) => all.findIndex((one) => isSamePublicKey(one, key)) === index);
-  return strictlyBest(
+  const best = strictlyBest(
     keys,
     (key) =>
       copies.filter((copy) => isKeyOf(key, copy.privateKey)).length +
       copies.filter((copy) => trusts(copy, key)).length,
   );
+  if (best === undefined) return undefined;
+  // A lost file must not decide between two nodes that have different keys.
+  const has = (copy: KeyPairFacts, key: Uint8Array): boolean =>
+    isKeyOf(key, copy.privateKey) || trusts(copy, key);
+  const others = copies.filter((copy) => !has(copy, best));
+  const isTied = keys.some(
+    (key) => others.filter((copy) => has(copy, key)).length >= copies.length - others.length,
+  );
+  return isTied ? undefined : best;
 }
 
 export function trusts({ publicKeys }: KeyPairFacts, spkiDer: Uint8Array): boolean {

@@ -12,17 +12,20 @@ const loginUnit = /^(?:sshd?|dropbear|(?:\w+-)?getty|user)[@.]/;
 /** If a unit or a cron job runs one of these, its own definition names the file. */
 const clientTool = /^(?:kubectl(?:-.+)?|oc|helm|k9s|stern|etcdctl|calicoctl|curl|wget)$/;
 
-function isService({ unit, words }: RunningCommand): boolean {
-  return unit !== null && !loginUnit.test(unit) && !clientTool.test(posix.basename(words[0] ?? ""));
+/** Returns the `source` of each process that a person has started, outside a systemd service. */
+export async function listStartedByHand(view: NodeView): Promise<readonly string[]> {
+  return (await otherProcesses(view))
+    .filter(({ unit }) => unit === null || loginUnit.test(unit))
+    .map(({ pid }) => `/proc/${pid}/cmdline`);
 }
 
 /**
- * Returns the command lines of services, other than Kubernetes components, that run as root. Other processes are excluded because
- * a user's credential would otherwise be renewed just because it is in use.
+ * Returns the command lines of programs, other than Kubernetes components and client tools, that run as root. Other users are excluded
+ * because any user could otherwise get a certificate renewed by starting a process that refers to it.
  */
 export async function commandsOfOthers(view: NodeView): Promise<readonly FoundCommand[]> {
   return (await otherProcesses(view))
-    .filter((one) => one.uid === 0 && isService(one))
+    .filter(({ uid, words }) => uid === 0 && !clientTool.test(posix.basename(words[0] ?? "")))
     .map(({ pid, words, folder, unit }) => ({
       name: `${posix
         .basename(words[0] ?? "")

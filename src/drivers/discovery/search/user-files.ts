@@ -1,10 +1,12 @@
 // Recognizes the files that may hold a user's credential, which the operator has to name for each renewal.
 import { chainsToAnchor } from "../../../core/checks/certificates/issuer-checks.ts";
 import { mayBeOfUser } from "../../../core/checks/kubeconfigs/user-credential.ts";
+import type { ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
 import type { AuthoritySlot } from "../../../core/model/pki/inventory.ts";
 import { isInHome } from "../../../core/model/pki/kubeconfig-file.ts";
 import type { DiscoveryContext } from "../context.ts";
 import { readCertificateFile } from "../files/find-issuer.ts";
+import { listStartedByHand } from "../processes/other-processes.ts";
 import { readLeaves } from "./read-leaves.ts";
 
 export async function selectUserFiles(
@@ -25,4 +27,26 @@ export async function selectUserFiles(
     return users.length > 0 ? [path] : [];
   });
   return (await Promise.all(selected)).flat();
+}
+
+/** Removes users' credentials from the files of the processes that a person has started. Using one is no reason to renew it. */
+export async function withoutUserFiles(
+  discovery: DiscoveryContext,
+  processes: readonly ConfiguredProcess[],
+  authorities: readonly AuthoritySlot[],
+): Promise<readonly ConfiguredProcess[]> {
+  const byHand = new Set(await listStartedByHand(discovery.view));
+  const remaining = processes.map(async (process) => {
+    if (!byHand.has(process.source)) return process;
+    const own = await selectUserFiles(
+      discovery,
+      process.files.map(({ path }) => path),
+      authorities,
+    );
+    return {
+      ...process,
+      files: process.files.filter(({ path, source }) => !own.includes(path) && !own.includes(source)),
+    };
+  });
+  return Promise.all(remaining);
 }

@@ -66,7 +66,7 @@ export const foundFilesWords = {
         "replace-found-file": (p: Texts<"path">) =>
           `if a program needs ${p.path}, its administrator has to restore or reissue the file, and restart the program. Otherwise, move the file to a directory named old, which Perennial ignores`,
         "update-installer-copy": (p: Texts<"owner">) =>
-          `copy the current certificates and keys from ${p.owner}, or renew with a cluster file that lists that node. If it has left the cluster, move its files to a directory named old`,
+          `copy the current certificates and keys from ${p.owner}. A renewal does that if its cluster file lists both nodes, and this one has the CA's key. If ${p.owner} has left the cluster, move its files to a directory named old`,
       },
     },
     "search-incomplete": {

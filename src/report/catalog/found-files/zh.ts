@@ -62,7 +62,7 @@ export const foundFilesWords: Translation<typeof englishWords> = {
         "replace-found-file": (p) =>
           `如果有程序需要 ${p.path}，请该程序的管理员恢复或重新签发此文件并重启程序；否则把它移到名为 old 的目录，Perennial 会忽略该目录`,
         "update-installer-copy": (p) =>
-          `从 ${p.owner} 复制当前的证书和私钥，或使用包含该节点的集群文件续期。如果该节点已离开集群，请把它的文件移到名为 old 的目录`,
+          `从 ${p.owner} 复制当前的证书和私钥。如果集群文件包含这两个节点，且本节点有 CA 私钥，续期时会自动复制。如果 ${p.owner} 已离开集群，请把它的文件移到名为 old 的目录`,
       },
     },
     "search-incomplete": {
