@@ -131,7 +131,7 @@ describe("a certificate on a running process's command line", () => {
       words: server,
       folder: "/opt/app",
       environment: new Map(),
-      unit: "supervisor.service",
+      unit: "ssh.service",
       ...process,
     };
     const place = openLocalPlace({ root, node: null, environment: {}, allowLinksTo: [], live: null });
@@ -156,10 +156,10 @@ describe("a certificate on a running process's command line", () => {
   });
 
   it.each<[string, Partial<RunningCommand>]>([
-    ["agent", { uid: 1000 }],
+    ["agent", { uid: 1000, unit: "agent.service" }],
     ["agent", { unit: null }],
     ["agent", { unit: "ssh.service" }],
-    ["/usr/bin/kubectl", {}],
+    ["/usr/bin/kubectl", { unit: "agent.service" }],
   ])("is only reported if a person may have started %s: %j", async (program, process) => {
     const { facts, plan } = await planWith({ ...process, words: [program, `--kubeconfig=/${kubeconfig}`] });
     expect(Object.values(changesOf(plan))).not.toContain("renew");

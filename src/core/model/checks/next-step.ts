@@ -42,7 +42,12 @@ export type NextStep = {
      * A renewal that the planner has accepted for the same node data. `thenRequestsSigning` is set if an external CA has to
      * sign the remaining certificates.
      */
-    | ({ readonly code: "renew"; readonly thenRequestsSigning?: true } & Renewal)
+    | ({
+        readonly code: "renew";
+        readonly thenRequestsSigning?: true;
+        /** Naming certificates leaves outdated copies of others, which a plain renewal then updates. */
+        readonly thenUpdatesCopies?: true;
+      } & Renewal)
     /** The nodes need no renewal, but a run would update API objects or restart workloads. */
     | {
         readonly code: "update-copies";

@@ -155,11 +155,18 @@ export function withCorrections(renewal: RenewStep, situation: SituationWithFact
   if (renewal.peers !== undefined) return renewal;
   const corrections = namesStep(situation);
   if (corrections === null) return renewal;
-  const due = (situation.plan(renewal)?.decisions ?? []).filter(({ action }) => action === "renew");
+  const { decisions = [] } = situation.plan(renewal) ?? {};
+  const due = decisions.filter(({ action }) => action === "renew");
   const slots =
     corrections.slots.length === 0 ? [] : distinct([...due.map(({ slot }) => slot), ...corrections.slots]);
   const combined = { ...renewal, slots, addSans: corrections.addSans };
-  return situation.plan(combined)?.refusals.length === 0 ? combined : renewal;
+  const planned = situation.plan(combined);
+  if (planned?.refusals.length !== 0) return renewal;
+  const leavesCopies = planned.decisions.some(
+    ({ slot, action }) =>
+      action === "keep" && decisions.some((one) => one.slot === slot && one.action === "follow"),
+  );
+  return leavesCopies ? { ...combined, thenUpdatesCopies: true } : combined;
 }
 
 /** Checks whether renewing the certificate by name resolves the finding, although the certificate is not due. */

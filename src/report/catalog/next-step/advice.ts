@@ -70,6 +70,19 @@ function adviseByCode(step: NextStep, scope: Scope): readonly Action[] {
     case "renew":
       return [
         ...renewalCommands(step, tool),
+        ...(step.thenUpdatesCopies
+          ? [
+              tool(
+                renewalArguments({
+                  ...step,
+                  slots: [],
+                  addSans: [],
+                  authorities: [],
+                  recreatedAuthorities: [],
+                }),
+              ),
+            ]
+          : []),
         ...(step.thenRequestsSigning && !step.peers ? [requestCommand(tool)] : []),
       ].map(next);
     case "change-address":
