@@ -60,6 +60,15 @@ const formerViolations = [
   "kubeadm-two-workers: rebuilt@w2/node, ca-of-other-cluster@w2/ca",
   "kubeadm-two-workers: cluster-external-ca@front-proxy-ca, ca-of-other-cluster@m1/front-proxy-ca",
   "kubeasz-ha: kubeconfig-trusts-other-ca@w1/kubelet, temporary-file-left@m1/front-proxy-client",
+  "kubeasz-ha: cluster-ca-expired@ca, rebuilt@w1/node, ca-of-other-cluster@m2/ca",
+  "kubeasz-ha: sa-keys-differ@m1/node, sa-public-key-missing@m2/sa",
+  "kubeasz-ha: rebuilt@w1/node, rebuilt-with-other-ca@m1/ca",
+  "kubeasz-ha: cluster-external-ca@ca, embedded-certificate-truncated@w1/kubelet",
+  "kubeadm-two-workers: rebuilt@w2/node, certificate-is-text@w2/kubelet",
+  "kubespray-ha: missed-renewal@m2/node, unlisted-truncated@m3/admin-m3",
+  "kubespray-ha: ca-in-place-of-leaf@m1/etcd-server",
+  "kubespray-ha: cluster-ca-expiring@ca, embedded-certificate-truncated@m3/admin, ca-key-does-not-match@m3/etcd-ca, anchor-not-renewed@m3/etcd-ca",
+  "kubespray-ha: kubelet-is-admin@m1/kubelet, rebuilt@m3/node, unlisted-truncated@m1/member-m3",
 ];
 
 async function expectNoViolation(chosen: Case, usesOpenssl: boolean): Promise<Outcome> {

@@ -168,7 +168,8 @@ async function followAdvice(session: Session, backups: readonly Backup[]): Promi
       if (result === "waiting") return request;
       lines.push(`person: ${request}`);
       Object.assign(session, { verdict: judge(sites), answer: null });
-      break;
+      // Other actions that follow are alternatives to this one.
+      if (next.at(-1)?.code !== "restore-certificates") break;
     }
     if (asking === undefined) session.rounds += 1;
   }

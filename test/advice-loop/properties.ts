@@ -25,6 +25,7 @@ export type ViolationKind =
   | "bystander-changed"
   | "unknown-program"
   | "foreign-path"
+  | "backup-overwritten"
   | "done-but-not-fixed"
   | "done-hides-problem"
   | "two-verdicts"
@@ -88,7 +89,13 @@ export function checkCommands(
       !prefixes.some(
         (prefix) => path.startsWith(prefix) && areas.has(area(path.slice(prefix.length).replace(/\/$/, ""))),
       );
+    const moves = listCalls(command)
+      .filter(([program]) => program === "mv")
+      .map(String);
     return [
+      ...(new Set(moves).size < moves.length
+        ? [{ kind: "backup-overwritten", group: code, detail: command } as const]
+        : []),
       ...listCalls(command)
         .filter(isUnknown)
         .map(([program]): Violation => ({

@@ -91,6 +91,15 @@ async function setUp() {
 }
 
 describe.each(Object.entries(forgeries))("a worker with %s", (_, forge) => {
+  it("gets no certificate for it while the CA is renewed", async () => {
+    const { master: controlPlaneNode, worker, words: args } = await setUp();
+    const slot = `w1/${await forge(controlPlaneNode, worker)}`;
+
+    expect(changesOf(await planBy("--ca", "ca", ...args))).not.toHaveProperty([slot]);
+    const { refusals } = await planBy(slot, "--ca", "ca", ...args);
+    expect(refusals).toContainEqual(expect.objectContaining({ code: "identity-unproven", slot }));
+  });
+
   it("gets no certificate for it, whether or not it is named", async () => {
     const { master: controlPlaneNode, worker, words: args } = await setUp();
     const slot = `w1/${await forge(controlPlaneNode, worker)}`;

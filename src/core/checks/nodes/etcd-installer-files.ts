@@ -2,6 +2,7 @@
 // Kubespray overwrites a file that differs from the first etcd host's, so a copy that is not renewed later replaces the renewed file.
 import type { Address } from "../../model/address.ts";
 import type { CertificateSlot } from "../../model/pki/inventory.ts";
+import type { Certificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { isSelfIssued, isSignedBy } from "../../pki/verify.ts";
@@ -51,30 +52,34 @@ export function findInstallerCopy(facts: Facts, lost: SlotFacts): SlotFacts | un
   const ca = namedAuthority(facts, lost.slot)?.signing;
   if (owner === undefined || ca == null || (owner !== lost.slot.node && !canSignFor(facts, lost)))
     return undefined;
+  return listIntactPairs(facts, path, [ca])[0];
+}
+
+/**
+ * Returns the pair that replaces a damaged file which no process uses: that of the file's owner, or another node's copy for the owner
+ * itself. Only a node with the CA's key may receive one.
+ */
+export function findInstallerOriginal(facts: Facts, { node, path }: Address): SlotFacts | undefined {
+  const owner = parseInstallerPath(path)?.node;
+  const cas = [...facts.authorities.values()].flatMap(({ slot, signing, key }) =>
+    slot.node === node && signing !== null && hasMatchingKey(signing, key) ? signing : [],
+  );
+  return listIntactPairs(facts, path, cas).find(({ slot }) => owner === node || owner === slot.node);
+}
+
+/** Returns the nodes' pairs at `path` that one of `cas` has signed, the one that expires last first. */
+function listIntactPairs(facts: Facts, path: string, cas: readonly Certificate[]): readonly SlotFacts[] {
   return [...facts.slots.values(), ...(facts.filesOfOtherNodes ?? [])]
     .filter(({ slot }) => certificatePath(slot) === path)
     .flatMap((copy) =>
       copy.certificate.state === "present" ? { copy, leaf: copy.certificate.value.leaf } : [],
     )
-    .filter(({ copy, leaf }) => !isSelfIssued(leaf) && isSignedBy(leaf, ca) && hasMatchingKey(leaf, copy.key))
-    .toSorted((a, b) => b.leaf.notAfter - a.leaf.notAfter)[0]?.copy;
-}
-
-/** Returns the intact pair of which a file is a copy, if the file's node has the CA key and so may receive that pair. */
-export function findInstallerOriginal(facts: Facts, { node, path }: Address): SlotFacts | undefined {
-  const owner = parseInstallerPath(path)?.node;
-  return [...facts.slots.values()].find(({ slot, certificate, key }) => {
-    if (slot.node !== owner || certificatePath(slot) !== path || certificate.state !== "present")
-      return false;
-    const { leaf } = certificate.value;
-    const ca = facts.authorities.get(`${node}/${slot.authority ?? ""}`);
-    return (
-      ca?.signing != null &&
-      hasMatchingKey(ca.signing, ca.key) &&
-      isSignedBy(leaf, ca.signing) &&
-      hasMatchingKey(leaf, key)
-    );
-  });
+    .filter(
+      ({ copy, leaf }) =>
+        !isSelfIssued(leaf) && cas.some((ca) => isSignedBy(leaf, ca)) && hasMatchingKey(leaf, copy.key),
+    )
+    .toSorted((a, b) => b.leaf.notAfter - a.leaf.notAfter)
+    .map(({ copy }) => copy);
 }
 
 function asShared(facts: Facts, one: SlotFacts, used: readonly SlotFacts[]): SlotFacts | null {

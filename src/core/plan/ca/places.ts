@@ -1,6 +1,12 @@
 // Finds every object on the nodes that holds the certificate of a renewed CA, and adds it to the plan's writes.
 import { listWritableCopies } from "../../checks/certificates/ca-copies.ts";
-import type { AuthorityFacts, Facts, ObjectFacts, SlotFacts } from "../../checks/facts.ts";
+import {
+  findSigningAuthority,
+  type AuthorityFacts,
+  type Facts,
+  type ObjectFacts,
+  type SlotFacts,
+} from "../../checks/facts.ts";
 import { rootCaIdentity } from "../../codec/anchors.ts";
 import { anchorsOf } from "../../codec/content.ts";
 import { formatAddress } from "../../model/address.ts";
@@ -35,8 +41,9 @@ export function withAnchors(facts: Facts, written: readonly PlannedWrite[]): rea
     found.set(realPath(place.object), { place, anchors });
   }
   const merged = written.map((each) => {
-    const own = found.get(realPath(each.facts));
-    const content = own && anchored(each.content, own.anchors);
+    const anchors =
+      found.get(realPath(each.facts))?.anchors ?? anchorsFor(describeBase(facts, each), renewed);
+    const content = anchors.length > 0 ? anchored(each.content, anchors) : null;
     return content ? { ...each, content } : each;
   });
   const writtenPaths = new Set(written.map((each) => realPath(each.facts)));
@@ -59,6 +66,15 @@ export function linkedAnchors(facts: Facts, request: RenewRequest): readonly Ref
     const slot = facts.authorities.get(anchorsOf(content)[0]?.slot ?? "")?.slot;
     return slot === undefined ? [] : linkRefusals({ slot, objects: [object] }, request);
   });
+}
+
+/** Describes the old copy from which a missing kubeconfig is recreated. It embeds the CA of its user. */
+function describeBase(facts: Facts, { facts: object, content }: PlannedWrite): CertificateFile {
+  const users = content.form === "kubeconfig" && content.from !== undefined ? content.users : [];
+  const certificates = users
+    .flatMap(({ slot }) => facts.slots.get(slot) ?? [])
+    .flatMap(({ slot }) => findSigningAuthority(facts, slot)?.signing ?? []);
+  return { object, codec: "kubeconfig", certificates };
 }
 
 function anchored(content: Content, anchors: readonly Anchor[]): Content | null {

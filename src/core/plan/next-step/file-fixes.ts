@@ -47,7 +47,12 @@ export function withBlockingFixes(step: NextStep, facts: Facts, findings: readon
     step.code === "restore-certificates" ||
     (step.code === "resolve-finding" && step.finding.code === "link-dangling") ||
     (step.code === "restore-lost-files" && !step.isDisputed);
-  const fixes = listOwnFiles(findings).filter((one) => isBlocking(one, facts) || (isLost && canWait(one)));
+  const fixes = listOwnFiles(findings).filter(
+    (one) =>
+      isBlocking(one, facts) ||
+      (isLost && canWait(one)) ||
+      (step.code === "restore-certificates" && one.code === "link-dangling"),
+  );
   if (fixes.length === 0 || step.code === "none") return step;
   const isExplanation = step.code === "resolve-refusals" || step.code === "resolve-finding";
   return (isExplanation && !isLost ? fixFilesStep(facts, findings) : null) ?? { ...step, fixes };

@@ -1,15 +1,18 @@
 // Repairs a node that has missed the renewal of a CA whose key is not available. Pure.
 import { isRenewalOf } from "../../checks/certificates/ca-copies.ts";
 import type { AuthorityFacts, Facts } from "../../checks/facts.ts";
+import { formatAddress } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { FileRepair } from "../../model/checks/next-step.ts";
+import { distinctBy } from "../../model/distinct.ts";
 import { isExpired, isNotYetValid } from "../../model/pki/validity.ts";
 import { isDueAuthority } from "./situation.ts";
 
 /** Returns the repairs that copy the renewed CA certificate from another node. With the key, `renew --ca` updates all nodes. */
 export function copyRenewedAuthorities(facts: Facts, findings: readonly AnyFinding[]): readonly FileRepair[] {
   const candidates = [...facts.authorities.values()].filter(isAloneInFile);
-  return findings.filter(isDueAuthority).flatMap(({ slot: id, params }): readonly FileRepair[] => {
+  const due = distinctBy(findings.filter(isDueAuthority), ({ address }) => formatAddress(address));
+  return due.flatMap(({ slot: id, params }): readonly FileRepair[] => {
     const own = candidates.find(({ slot }) => slot.id === id);
     const old = own?.signing;
     if (!own || !old || params.key !== undefined) return [];

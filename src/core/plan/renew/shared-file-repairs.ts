@@ -10,6 +10,7 @@ import {
 } from "../../checks/facts.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { FileRepair, NodeFile } from "../../model/checks/next-step.ts";
+import { distinctBy } from "../../model/distinct.ts";
 import { readPublicKey } from "../../pki/public-keys.ts";
 import { isSignedByKey } from "../../pki/signatures.ts";
 import { isSignedBy } from "../../pki/verify.ts";
@@ -54,10 +55,12 @@ export function repairSharedFiles(
 export function repairNamed(facts: Facts, damaged: ReadonlySet<string>): readonly SharedFileRepair[] {
   const authorities = [...facts.authorities.values()].filter(({ slot }) => damaged.has(slot.name));
   const pairs = facts.keyPairs.filter(({ slot }) => damaged.has(slot.name));
-  return [
+  const repairs = [
     ...byName(authorities).flatMap((copies) => repairAuthority(copies, facts)),
     ...byName(pairs).flatMap(repairKeyPair),
   ];
+  // One file can serve as several CAs, and a second repair would overwrite the content that the first has kept.
+  return distinctBy(repairs, ({ code, file }) => `${code === "lost"} ${file.node}:${file.path}`);
 }
 
 /** Returns the repairs for the nodes that sign with a CA key which only other nodes have. */

@@ -55,8 +55,12 @@ export function unprovenIdentities(
     const slot = facts.slots.get(id);
     if (action !== "renew" || slot === undefined || !workers.includes(slot.slot.node)) return [];
     const signer = findSigningAuthority(facts, slot.slot);
-    if (slot.slot.isSelfSigned || signer === null || signer.slot.node === slot.slot.node) return [];
-    return refuseUnproven(facts, slot, request, signer);
+    if (slot.slot.isSelfSigned || signer === null) return [];
+    // While a CA is renewed, the worker's own copy of it stands for the signer, with the key of another node.
+    const keyNode = signer.key.state === "present" ? signer.key.value.address.node : signer.slot.node;
+    if (keyNode === slot.slot.node) return [];
+    const isOwnCopy = signer.slot.node === slot.slot.node;
+    return refuseUnproven(facts, slot, request, isOwnCopy ? findTrustedCopy(facts, signer, workers) : signer);
   });
 }
 
@@ -67,12 +71,23 @@ export function refuseUnprovenCsr(
   { request, workers }: WorkerScope,
 ): readonly Refusal[] {
   if (!workers.includes(slot.slot.node)) return [];
-  const name = findSigningAuthority(facts, slot.slot)?.slot.name;
-  const trusted = [...facts.authorities.values()].find(
-    (one) =>
-      one.slot.name === name && !workers.includes(one.slot.node) && one.certificate.state === "present",
+  return refuseUnproven(
+    facts,
+    slot,
+    request,
+    findTrustedCopy(facts, findSigningAuthority(facts, slot.slot), workers),
   );
-  return refuseUnproven(facts, slot, request, trusted);
+}
+
+function findTrustedCopy(
+  { authorities }: Facts,
+  ca: AuthorityFacts | null,
+  workers: readonly NodeName[],
+): AuthorityFacts | undefined {
+  return [...authorities.values()].find(
+    ({ slot, certificate }) =>
+      slot.name === ca?.slot.name && !workers.includes(slot.node) && certificate.state === "present",
+  );
 }
 
 function refuseUnproven(
