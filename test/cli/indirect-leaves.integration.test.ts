@@ -125,6 +125,8 @@ describe("a certificate on a running process's command line", () => {
 
   async function planWith(process: Partial<RunningCommand>, files: Files = {}) {
     const root = await nodeWith(files);
+    const serving = { usages: ["serverAuth"], sans: [{ kind: "dns", value: "app.example" }] } as const;
+    putPair(root, pair, await expiredClient(authorityIn(root, "ca"), serving));
     const one = {
       pid: 42,
       uid: 0,

@@ -96,7 +96,7 @@ function listLost(situation: Situation, named: unknown): readonly string[] {
   return paths.every((path) => isLost(path, situation) || isOfLostPair(path)) ? paths : [];
 }
 
-/** Returns the named files that are wrong on the node, unless most nodes have the right content of one. */
+/** Returns the named files that are wrong on the node, unless most nodes have both files of such a pair right. */
 function listDisputed(situation: Situation): readonly string[] {
   const { site, sites, backup } = situation;
   const wrong = listReplaced(situation);
@@ -105,7 +105,14 @@ function listDisputed(situation: Situation): readonly string[] {
       backup.get(path) ?? "",
       sites.flatMap(({ root }) => readText(root, path) ?? []),
     );
-  return wrong.some((path) => listSharedFiles(site).includes(path) && isEvident(path)) ? [] : wrong;
+  const { authorities, serviceAccount } = site.layout;
+  const pairs = [
+    ...authorities.map(({ certificate, key }) => [certificate, key ?? certificate]),
+    Object.values<string>(serviceAccount ?? {}),
+  ];
+  return pairs.some((pair) => pair.some((path) => wrong.includes(path)) && pair.every(isEvident))
+    ? []
+    : wrong;
 }
 
 /** Returns the CAs of a node whose key none of `sites` has. */
@@ -166,8 +173,8 @@ function listLostLeaves(situation: Situation): readonly string[] {
     ? []
     : leaves.filter(({ commonName }) => !commonName.startsWith("system:"));
   const unknown = new Set([...byHand.map(({ certificate }) => certificate), ...listUnsignable(situation)]);
-  const unusable = [...listBroken(situation, "unusable"), ...listBroken(situation, "is-ca")];
-  if (!paths.every((path) => unknown.has(path) && unusable.includes(path))) return [];
+  const unusable = new Set([...listBroken(situation, "unusable"), ...listBroken(situation, "is-ca")]);
+  if (!paths.every((path) => unknown.has(path) && unusable.has(path))) return [];
   return [...paths, ...leaves.flatMap(({ certificate, key }) => (paths.includes(certificate) ? key : []))];
 }
 
