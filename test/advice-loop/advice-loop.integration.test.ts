@@ -69,6 +69,7 @@ const formerViolations = [
   "kubespray-ha: ca-in-place-of-leaf@m1/etcd-server",
   "kubespray-ha: cluster-ca-expiring@ca, embedded-certificate-truncated@m3/admin, ca-key-does-not-match@m3/etcd-ca, anchor-not-renewed@m3/etcd-ca",
   "kubespray-ha: kubelet-is-admin@m1/kubelet, rebuilt@m3/node, unlisted-truncated@m1/member-m3",
+  "kubeasz-ha: key-truncated@w1/kubelet-server",
 ];
 
 async function expectNoViolation(chosen: Case, usesOpenssl: boolean): Promise<Outcome> {

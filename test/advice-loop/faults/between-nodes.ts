@@ -93,7 +93,9 @@ export const foreignFaults: readonly Fault[] = [
     // The operator has copied more than the CAs from the first node, or has cloned its disk.
     name: "copied-from-first-node",
     strikes: onLeaves(
-      (leaf, { node }) => node !== "m1" && (isRotated(leaf) || leaf.sans?.includes("m1") === false),
+      (leaf, { node }) =>
+        node !== "m1" &&
+        (isRotated(leaf) || (leaf.usages.includes("serverAuth") && leaf.sans?.includes("m1") === false)),
       ({ root }, { certificate, key }, [first]) => {
         for (const path of [certificate, key]) writeText(root, path, readText(first!.root, path)!);
       },

@@ -75,7 +75,7 @@ function kubesprayNodes(): readonly Layout[] {
     leaves: [
       ...layout.leaves.filter((one) => one.authority !== "etcd-ca"),
       etcdLeaf("etcd-server", `member-${layout.node}`),
-      { ...etcdLeaf("etcd-client", `node-${layout.node}`), usages: ["clientAuth"] },
+      { ...etcdLeaf("etcd-client", `node-${layout.node}`), usages: ["clientAuth"], sans: [] },
     ],
   }));
 }

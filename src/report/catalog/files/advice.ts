@@ -85,7 +85,9 @@ function replaceTruncated(subject: Subject<"file-truncated">): readonly Action[]
   const { params, tool } = subject;
   const { repair } = params;
   if (repair === undefined)
-    return params.isRenewable ? restore(subject) : replaceDamaged(params.path, subject);
+    return params.isRenewable
+      ? [recreate(tool(`renew ${subject.target}`)), findBackup(tool)]
+      : replaceDamaged(params.path, subject);
   switch (repair.code) {
     case "copy-from-control-plane": {
       // scp writes in place, so hard links of the file are repaired too.
