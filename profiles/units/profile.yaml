@@ -137,7 +137,8 @@ kubeconfigs:
     authority: ca
     role: kubelet
     commonNames: ["system:node:{node}"]
-    organizations: [["system:nodes"]]
+    organizations: []
+    writes: [{ organizations: ["system:nodes"] }]
     flags: { of: kubelet, certificate: kubeconfig }
   - name: proxy.conf
     path: "{kubernetesDir}/kube-proxy.kubeconfig"

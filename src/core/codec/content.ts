@@ -48,6 +48,11 @@ export function sourcesOfContent(content: Content): readonly string[] {
   return content.form === "anchors" ? [] : (codecOf(content).sources?.(content) ?? []);
 }
 
+/** Returns the formatted addresses of the CA files that replace a kubeconfig's embedded CAs. */
+export function listEmbeddedAuthorities(content: Content): readonly string[] {
+  return content.form === "kubeconfig" ? (content.clusters ?? []).map(({ authority }) => authority) : [];
+}
+
 /** Checks whether the caller of the run must supply the bytes. */
 export function isSupplied(content: Content): boolean {
   return content.form === "supplied";

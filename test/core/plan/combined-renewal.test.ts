@@ -6,7 +6,7 @@ import { nextStep } from "../../../src/core/plan/next-step/next-step.ts";
 import { trialPlanner } from "../../../src/core/plan/next-step/trial-renewal.ts";
 import { controlPlane, edit, factsOf, pki } from "../../support/control-plane.ts";
 
-it("adds a missing SAN in the run that replaces a lost key, if processes are restarted", async () => {
+it("adds a missing SAN in the run that replaces a lost key", async () => {
   const root = await controlPlane();
   const manifest = "etc/kubernetes/manifests/kube-apiserver.yaml";
   edit(root, manifest, "--advertise-address=192.0.2.11", "--advertise-address=192.0.2.99");
@@ -16,10 +16,14 @@ it("adds a missing SAN in the run that replaces a lost key, if processes are res
   const plan = trialPlanner(facts, null);
   const situation = { facts, findings, withinSeconds: 0, hasClusterFile: false, peers: null, plan };
 
-  expect(nextStep(situation)).toMatchObject({ code: "renew", slots: [], addSans: [] });
-  expect(nextStep({ ...situation, restartsProcesses: true })).toMatchObject({
+  const step = nextStep(situation);
+  expect(
+    step.code === "renew" &&
+      plan(step)?.decisions.flatMap(({ slot, action }) => (action === "renew" ? slot : [])),
+  ).toEqual(["m1/apiserver", "m1/etcd-server"]);
+  expect(step).toMatchObject({
     code: "renew",
-    slots: ["m1/etcd-server"],
+    slots: [],
     addSans: [{ slot: "m1/apiserver", value: "192.0.2.99" }],
   });
 });

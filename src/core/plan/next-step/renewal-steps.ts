@@ -157,8 +157,9 @@ export function withCorrections(renewal: RenewStep, situation: SituationWithFact
   if (corrections === null) return renewal;
   const { decisions = [] } = situation.plan(renewal) ?? {};
   const due = decisions.filter(({ action }) => action === "renew");
-  const slots =
-    corrections.slots.length === 0 ? [] : distinct([...due.map(({ slot }) => slot), ...corrections.slots]);
+  const slots = corrections.slots.every((id) => due.some(({ slot }) => slot === id))
+    ? []
+    : distinct([...due.map(({ slot }) => slot), ...corrections.slots]);
   const combined = { ...renewal, slots, addSans: corrections.addSans };
   const planned = situation.plan(combined);
   if (planned?.refusals.length !== 0) return renewal;

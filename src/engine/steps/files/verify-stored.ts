@@ -1,4 +1,5 @@
 // Step kind `prove`: rereads every written object and verifies the stored set as a whole.
+import { listEmbeddedAuthorities } from "../../../core/codec/content.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import { memoize } from "../../../core/model/memoize.ts";
 import { parseAddress } from "../../../core/model/parse-address.ts";
@@ -101,8 +102,6 @@ function objectsToVerify(plan: Plan): ReadonlySet<string> {
     },
   );
   const taken = takeSteps(plan).flatMap(({ template }) => objectsOfTemplate(template));
-  const embedded = stageSteps(plan).flatMap(({ content }) =>
-    content.form === "kubeconfig" ? (content.clusters ?? []).map(({ authority }) => authority) : [],
-  );
+  const embedded = stageSteps(plan).flatMap(({ content }) => listEmbeddedAuthorities(content));
   return new Set([...stageSteps(plan).map(({ object }) => object), ...readWith, ...taken, ...embedded]);
 }
