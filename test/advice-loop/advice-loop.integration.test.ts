@@ -70,6 +70,7 @@ const formerViolations = [
   "kubespray-ha: cluster-ca-expiring@ca, embedded-certificate-truncated@m3/admin, ca-key-does-not-match@m3/etcd-ca, anchor-not-renewed@m3/etcd-ca",
   "kubespray-ha: kubelet-is-admin@m1/kubelet, rebuilt@m3/node, unlisted-truncated@m1/member-m3",
   "kubeasz-ha: key-truncated@w1/kubelet-server",
+  "kubeadm-two-workers: copied-from-first-node@w2/kubelet, certificate-missing@m1/etcd-client, ca-missing@m1/etcd-ca",
 ];
 
 async function expectNoViolation(chosen: Case, usesOpenssl: boolean): Promise<Outcome> {

@@ -66,12 +66,13 @@ function toStep(next: NextStep): DiagnosisStep | null {
     case "change-address":
       return next;
     case "renew":
-      return renewalStep(next);
+      return next.thenUpdatesCopies ? { code: "next-step" } : renewalStep(next);
     case "request-signing":
       return { code: (next.slots ?? next.replaced) === undefined ? "request" : "next-step" };
     case "repair-files":
       return { code: "replace", repair: next };
     case "restore-lost-files":
+      if (next.isDisputed) return { code: "next-step" };
       return next.files[0] === undefined ? null : { code: "find", path: next.files[0].path };
     case "use-control-plane":
       return next.isDue ? { code: "check" } : null;

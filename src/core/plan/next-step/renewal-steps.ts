@@ -160,7 +160,9 @@ export function withCorrections(renewal: RenewStep, situation: SituationWithFact
   const slots = corrections.slots.every((id) => due.some(({ slot }) => slot === id))
     ? []
     : distinct([...due.map(({ slot }) => slot), ...corrections.slots]);
-  const combined = { ...renewal, slots, addSans: corrections.addSans };
+  // A certificate that is renewed anyway gets its missing SANs.
+  const addSans = corrections.addSans.filter((san) => !due.some(({ slot }) => slot === san.slot));
+  const combined = { ...renewal, slots, addSans };
   const planned = situation.plan(combined);
   if (planned?.refusals.length !== 0) return renewal;
   const leavesCopies = planned.decisions.some(

@@ -117,9 +117,14 @@ export function withRefusals(
   const { refusals = [] } = plan({ ...renewalOfDue(0), slots: [...slots], skipsUnreachable: true }) ?? {};
   return findings.map((finding) => {
     if (finding.slot === null || !slots.has(finding.slot)) return finding;
-    // A refusal that is not about one certificate applies to all of them.
+    // A refusal that is not about one certificate applies to all of them, except that its advice for a CA is meant for that CA's node.
     const own = refusals.filter((refusal) =>
-      refusedNames(refusal).some((name) => name === finding.slot || !facts.slots.has(name)),
+      refusedNames(refusal).some(
+        (name) =>
+          name === finding.slot ||
+          (!facts.slots.has(name) &&
+            (facts.authorities.get(name)?.slot.node ?? finding.node) === finding.node),
+      ),
     );
     return own.length === 0 ? finding : { ...finding, refusals: own };
   });
