@@ -71,6 +71,7 @@ const formerViolations = [
   "kubespray-ha: kubelet-is-admin@m1/kubelet, rebuilt@m3/node, unlisted-truncated@m1/member-m3",
   "kubeasz-ha: key-truncated@w1/kubelet-server",
   "kubeadm-two-workers: copied-from-first-node@w2/kubelet, certificate-missing@m1/etcd-client, ca-missing@m1/etcd-ca",
+  "kubeadm-two-workers: older-kubeconfig@m1/admin, rebuilt@w1/node, manifest-moved@m1/etcd",
 ];
 
 async function expectNoViolation(chosen: Case, usesOpenssl: boolean): Promise<Outcome> {

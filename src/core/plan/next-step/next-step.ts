@@ -9,8 +9,9 @@ import { isPermissionFinding } from "../../checks/unreadable.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { NextStep } from "../../model/checks/next-step.ts";
 import { hasReason } from "../../model/reason.ts";
-import { repairBeforeRestart, repairBeforeResume, restoreSigningKeys } from "./damage-steps.ts";
-import { fixFilesStep, withBlockingFixes } from "./file-fixes.ts";
+import { cleanUpStep, withCleanUp } from "./clean-up-step.ts";
+import { repairBeforeResume, restoreSigningKeys } from "./damage-steps.ts";
+import { withBlockingFixes } from "./file-fixes.ts";
 import { inClusterStep, mayUseOldKey, rotationStep } from "./in-cluster-step.ts";
 import { moveStep } from "./move-step.ts";
 import { recoveryStep } from "./recovery-step.ts";
@@ -35,7 +36,11 @@ export function nextStep(situation: Situation): NextStep {
     facts === null
       ? firstCritical(findings)
       : (moveStep({ ...situation, findings }) ??
-        withBlockingFixes(recoveryStep({ ...situation, facts, findings }), facts, findings));
+        withCleanUp(
+          withBlockingFixes(recoveryStep({ ...situation, facts, findings }), facts, findings),
+          facts,
+          findings,
+        ));
   // A repair inside the cluster needs a working control plane.
   const repair =
     onNodes.code === "none" ? inClusterStep(urgent.filter(({ isInCluster }) => isInCluster)) : onNodes;
@@ -61,18 +66,6 @@ function deferredStep(facts: Facts | null, findings: readonly AnyFinding[]): Nex
     resolve(findings.find(({ code }) => code === "health-unknown")) ??
     resolve(findings.find((one) => isWrongKubeconfig(one) || isConnectionFinding(one) || isDueUser(one)))
   );
-}
-
-/** Returns one step for all the shell commands that remain after a renewal. */
-function cleanUpStep(facts: Facts, findings: readonly AnyFinding[]): NextStep | null {
-  const repair = repairBeforeRestart(facts, findings);
-  if (repair !== null && repair.code !== "repair-files") return repair;
-  const copied = findings.filter(({ code }) => code === "manifest-copied");
-  const fixing = fixFilesStep(facts, findings);
-  const main = repair ?? resolve(copied[0]);
-  if (main === null) return fixing;
-  const fixes = [...copied.slice(repair === null ? 1 : 0), ...(fixing?.fixes ?? [])];
-  return fixes.length === 0 ? main : { ...main, fixes };
 }
 
 /** Returns the step that must be taken before any new run, or null. */
