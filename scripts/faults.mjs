@@ -202,6 +202,20 @@ export const faults = {
     faulty: "file.policy.windows.length === 0 || !isInVerifiedOutage(record)",
     test: "test/daemon/approval.test.ts",
   },
+  "daemon-rolls-back-alone": {
+    harm: "One user rolls back or resumes a run of a cluster that requires two",
+    file: "src/daemon/policy/authorization.ts",
+    correct: "isApprovedByPolicy || hasEnoughApprovals",
+    faulty: "!isApprovedByPolicy || hasEnoughApprovals",
+    test: "test/daemon/model.test.ts",
+  },
+  "daemon-counts-removed-user": {
+    harm: "The approval of a removed user starts a run",
+    file: "src/daemon/policy/revocation.ts",
+    correct: "revoked.size === 0 ?",
+    faulty: "revoked.size >= 0 ?",
+    test: "test/daemon/model.test.ts",
+  },
   "dashboard-starts-now": {
     harm: "A plan that is approved for a maintenance window starts immediately",
     file: "web/views/plan-answer.tsx",

@@ -39,6 +39,7 @@ export const scenarios = /** @type {const} */ ({
   addresses: ["1.34"],
   kubespray: ["1.34"],
   systemd: ["1.34"],
+  approvals: ["1.34"],
   "readme-recovery": ["1.34", "1.29", "1.20"],
   recovery: ["1.34", "1.29", "1.20"],
   maintenance: ["1.34", "1.29", "1.20"],

@@ -47,6 +47,7 @@ type Coverage = readonly [Feature, ...(readonly [RegExp, Feature])[]];
 export const coverage: Readonly<Record<Scenario, Coverage | null>> = {
   production: ["renew", [/\bCAs\b/, "renewCa"], [/recovered/, "recover"], [/Secret/, "copies"]],
   dashboard: ["daemon"],
+  approvals: ["daemon"],
   "kubelet-serving": ["kubelets"],
   addresses: ["addresses"],
   kubespray: ["kubespray"],

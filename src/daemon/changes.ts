@@ -23,9 +23,11 @@ export function describeChanges({ records, historyId }: FleetChange): readonly C
         .filter((plan) => oldPlans.includes(plan) !== plans.includes(plan))
         .map(getPlanId),
     );
+    const followedUp = new Set([before?.followUp?.run, record.followUp?.run].flatMap((id) => id ?? []));
     return [
       { kind: "cluster", id: cluster, cluster },
       ...[...planIds].map((id) => ({ kind: "plan", id, cluster }) as const),
+      ...[...followedUp].map((id) => ({ kind: "run", id, cluster }) as const),
       ...(isSameRun ? [] : [{ kind: "run", id: (run ?? oldRun)?.order.key ?? "", cluster } as const]),
     ];
   });
@@ -42,7 +44,7 @@ export function logEndedRuns({ records }: FleetChange, log: Log): void {
     const { order, state, progress } = run;
     const { isIncomplete } = progress;
     const fields = { cluster: order.cluster, run: order.key, what: order.what, by: order.by, state };
-    log(state === "succeeded" && !isIncomplete ? "info" : "warn", "run-ended", {
+    log((state === "succeeded" && !isIncomplete) || state === "cancelled" ? "info" : "warn", "run-ended", {
       ...fields,
       ...(isIncomplete && { isIncomplete }),
     });

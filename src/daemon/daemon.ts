@@ -18,6 +18,7 @@ import type { ClusterRecord } from "./model/records.ts";
 import type { DaemonSettings } from "./model/settings.ts";
 import type { NotifyConfig } from "./notify/config.ts";
 import { startNotifier } from "./notify/notifier.ts";
+import { revokeApprovals, type RoleCheck } from "./policy/revocation.ts";
 import { createQueries } from "./queries.ts";
 import { createRequests } from "./requests.ts";
 import type { Service } from "./service.ts";
@@ -27,6 +28,7 @@ import { importV1State } from "./store/import-v1.ts";
 import { isSchemaMismatch } from "./store/migrations.ts";
 import { readFilesMs } from "./store/replicas.ts";
 import { deleteOldRows } from "./store/retention.ts";
+import { storeRevocations } from "./store/revocations.ts";
 import type { OpenSql } from "./store/sql.ts";
 
 export interface DaemonOptions {
@@ -39,6 +41,7 @@ export interface DaemonOptions {
   /** The directory to import the state of release 0.1 from; null for none. */
   readonly stateDirectory: string | null;
   readonly settings: DaemonSettings;
+  readonly hasRole: RoleCheck;
   /** The receivers to which this replica delivers notifications. */
   readonly notify?: NotifyConfig | undefined;
   readonly clock: Clock;
@@ -60,7 +63,17 @@ const cleanUpMs = dayMs;
 
 /** Starts the daemon, also if the database is unavailable. */
 export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
-  const { source, commands, engine, stateDirectory: directory, settings, clock, random, log } = options;
+  const {
+    source,
+    commands,
+    engine,
+    stateDirectory: directory,
+    settings,
+    hasRole,
+    clock,
+    random,
+    log,
+  } = options;
   const closing = new AbortController();
   const database = openDatabase({ open: options.openSql, clock, log });
   const store = createFleetStore(database, { clock, settings });
@@ -74,7 +87,7 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
     prepare: async (found, site) =>
       directory === null ? undefined : importV1State(store, { directory, files: found, site }),
   });
-  const context = { store, files, commands, clock, settings, random, log };
+  const context = { store, files, commands, clock, settings, hasRole, random, log };
   const reporter = createRunReporter(context);
   const metrics = createMetrics({ store, clock, listOtherSamples: () => notifier?.listSamples() ?? [] });
   store.watch((change) => logEndedRuns(change, log));
@@ -98,6 +111,8 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
     const isRead = await files.reload();
     reporter.attachExisting();
     if (database.outage() !== null) await store.refresh();
+    if (store.list().some((record) => revokeApprovals(record, hasRole) !== record))
+      await store.write((transaction) => storeRevocations(transaction, hasRole));
     // The first successful read loads and imports the records. Before that, the files of every run would look unused.
     if (isRead && clock.now() >= cleanUpAt) await cleanUp();
   });
@@ -139,7 +154,7 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
   };
   return {
     ...createQueries({ store, clock, commands, directory: source.directory, listProblems }),
-    ...createRequests({ store, clock, random, signal: closing.signal }),
+    ...createRequests({ store, clock, random, hasRole, signal: closing.signal }),
     store,
     metrics,
     listUnreadyReasons,

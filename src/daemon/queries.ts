@@ -4,7 +4,7 @@ import type { Clock } from "./clock.ts";
 import type { Commands } from "./commands/commands.ts";
 import { getPlanId, planId } from "./model/plan-id.ts";
 import { type ClusterRecord, type RunRecord, isOpenPlan, listPlans } from "./model/records.ts";
-import { listOfferedWindows, countRequiredApprovals } from "./policy/approval.ts";
+import { listOfferedWindows } from "./policy/authorization.ts";
 import type { ClusterFilter, Queries } from "./service.ts";
 import type { FleetStore } from "./store/fleet-store.ts";
 import { listHistory } from "./store/history.ts";
@@ -70,7 +70,13 @@ export function createQueries({ store, clock, commands, directory, listProblems 
       list(filter)
         .flatMap(listPlans)
         .filter((plan) => plan.state === "running" || isOpenPlan(plan))
-        .map((plan) => toPlanRow(plan, { now: clock.now(), scan: currentScan(plan.cluster) }, lang))
+        .map((plan) =>
+          toPlanRow(
+            plan,
+            { now: clock.now(), scan: currentScan(plan.cluster), file: store.get(plan.cluster)?.file },
+            lang,
+          ),
+        )
         .toSorted((a, b) => (a.latestStart ?? 0) - (b.latestStart ?? 0)),
     plan: async (id, lang, filter) => {
       const found = await store.database.read(async (sql) => {
@@ -82,15 +88,10 @@ export function createQueries({ store, clock, commands, directory, listProblems 
       const now = clock.now();
       const file = store.get(plan.cluster)?.file;
       const windows = file === undefined ? [] : listOfferedWindows(file.policy, now);
-      const requiredApprovals = countRequiredApprovals(file ?? {});
       const printed =
         plan.summary.operation?.text[lang] ??
         (document === null ? null : commands.renderPlan(document, plan.path, lang));
-      return toPlanView(
-        plan,
-        { now, scan: currentScan(plan.cluster), printed, windows, requiredApprovals },
-        lang,
-      );
+      return toPlanView(plan, { now, scan: currentScan(plan.cluster), printed, windows, file }, lang);
     },
     runs: (lang, filter) =>
       listAll(filter)
@@ -110,7 +111,7 @@ export function createQueries({ store, clock, commands, directory, listProblems 
         plans: digest === null ? [] : await selectPlans(sql, "plans.id = ?", [planId({ cluster, digest })]),
         output: await loadOutput(sql, record, run),
       }));
-      return toRunView({ record, run, plan: plans[0]?.summary ?? null, output }, lang);
+      return toRunView({ record, run, plan: plans[0]?.summary ?? null, output, now: clock.now() }, lang);
     },
     history: async (query, lang, filter) => {
       const options = { ...query, limit: historyPageSize, isVisible: visibility(filter) };

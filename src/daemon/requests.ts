@@ -9,6 +9,7 @@ import { type ClusterRecord, findActiveRun, findOpenPlan } from "./model/records
 import { createRunId } from "./model/run.ts";
 import { planTimeoutMs } from "./policy/operations.ts";
 import * as transitions from "./policy/requests.ts";
+import { revokeApprovals, type RoleCheck } from "./policy/revocation.ts";
 import { requestScan } from "./policy/scans.ts";
 import type { Requests, Requester } from "./service.ts";
 import type { FleetStore, FleetTransaction } from "./store/fleet-store.ts";
@@ -18,6 +19,7 @@ export interface RequestsContext {
   readonly store: FleetStore;
   readonly clock: Clock;
   readonly random: () => number;
+  readonly hasRole: RoleCheck;
   /** Aborted when the daemon stops. */
   readonly signal: AbortSignal;
 }
@@ -54,16 +56,17 @@ const byPlan =
   };
 
 export function createRequests(context: RequestsContext): Requests {
-  const { store, random } = context;
+  const { store, random, hasRole } = context;
   const perform = (
-    { user: by, role, account = by }: Requester,
+    { user: by, role, account = by, groups }: Requester,
     { locate, audit, operation, change }: Request,
   ): Promise<ClusterRecord> =>
     store.write(async (transaction) => {
       const { now, put, addHistory } = transaction;
       const { id, record } = await locate(transaction);
       if (record === undefined) throw new AppError("request-refused", { fault: "not-there", detail: id });
-      const next = change(record, id, { by, role, account, now, id: createRunId(now, random()) });
+      const request = { by, role, account, groups, now, id: createRunId(now, random()) };
+      const next = change(revokeApprovals(record, hasRole), id, request);
       if (audit !== null)
         await addHistory({
           cluster: record.file.id,
@@ -81,8 +84,9 @@ export function createRequests(context: RequestsContext): Requests {
         change: (record, _, { now }) => requestScan(record, now),
       });
     },
-    createPlan: async (id, by) => {
-      await perform(by, { locate: byCluster(id), audit: "plan", change: transitions.requestPlan });
+    createPlan: async (id, by, isEarly) => {
+      const change: Request["change"] = (record) => transitions.requestPlan(record, isEarly);
+      await perform(by, { locate: byCluster(id), audit: "plan", change });
       return getPlanResult(await waitForPlanning(context, id, ({ planning }) => !planning.isRequested));
     },
     planOperation: async (id, operation, by) => {
@@ -118,13 +122,26 @@ export function createRequests(context: RequestsContext): Requests {
     rollBackRun: async (id, by, allowed = false) => {
       const change: Request["change"] = (record, runId, request) =>
         transitions.rollBackRun(record, { runId, allowed }, request);
-      await perform(by, { locate: byRun(id), audit: "undo", change });
+      return (
+        findActiveRun(await perform(by, { locate: byRun(id), audit: "undo", change }))?.order.key ?? null
+      );
     },
     resumeRun: async (id, by) => {
       const change: Request["change"] = (record, _, request) => transitions.resumeRun(record, request);
-      const { runs } = await perform(by, { locate: byCluster(id), audit: "resume", change });
-      return runs[0]?.order.key ?? "";
+      return (
+        findActiveRun(await perform(by, { locate: byCluster(id), audit: "resume", change }))?.order.key ??
+        null
+      );
     },
+    rejectFollowUp: async (id, by) => {
+      await perform(by, {
+        locate: byCluster(id),
+        audit: "reject-follow-up",
+        change: transitions.rejectFollowUp,
+      });
+    },
+    recordRefusal: (cluster, body) =>
+      store.write(({ addHistory }) => addHistory({ cluster, status: null, run: null, body })),
     acknowledgeFailure: async (id, by) => {
       await perform(by, {
         locate: byCluster(id),

@@ -2,6 +2,7 @@
 import type { ClusterLabels } from "../core/model/cluster/labels.ts";
 import type { OperationRequest } from "../core/model/plan/operation-request.ts";
 import type { Language } from "../report/language.ts";
+import type { HistoryBody } from "./model/events.ts";
 import type { HistoryQuery } from "./store/history.ts";
 import type {
   ApprovalRequest,
@@ -21,6 +22,8 @@ import type {
 export interface Requester extends User {
   /** Identifies the user, whichever session or token is used. The default is the name. */
   readonly account?: string;
+  /** The groups of an OIDC user. */
+  readonly groups?: readonly string[];
 }
 
 /** Selects the clusters that a reader may see. Without a filter, all clusters are visible. */
@@ -56,18 +59,22 @@ export interface Requests {
   scan: (cluster: string, by: Requester) => Promise<void>;
   /** Plans a repair, a CSR approval or a key rotation, and returns the id of the plan. */
   planOperation: (cluster: string, request: OperationRequest, by: Requester) => Promise<string>;
-  /** Creates a renewal plan and returns its id. */
-  createPlan: (cluster: string, by: Requester) => Promise<string>;
+  /** Creates a renewal plan and returns its id. With `isEarly`, a cluster in which nothing is due gets one too. */
+  createPlan: (cluster: string, by: Requester, isEarly?: boolean) => Promise<string>;
   approve: (plan: string, approval: ApprovalRequest, by: Requester) => Promise<void>;
   reject: (plan: string, reason: string, by: Requester) => Promise<void>;
   /** Withdraws the rejection of a plan. */
   reopen: (plan: string, by: Requester) => Promise<void>;
   /** Stops a run after its current step. */
   stopRun: (run: string, by: Requester) => Promise<void>;
-  /** `allowed` accepts the run's `undoRisk`. */
-  rollBackRun: (run: string, by: Requester, allowed?: boolean) => Promise<void>;
-  /** Resumes a cluster's interrupted run, and returns the id of the new run. */
-  resumeRun: (cluster: string, by: Requester) => Promise<string>;
+  /** Approves a rollback. `allowed` accepts the run's `undoRisk`. Returns the id of the new run, or null if approvals are missing. */
+  rollBackRun: (run: string, by: Requester, allowed?: boolean) => Promise<string | null>;
+  /** Approves resuming a cluster's interrupted run. Returns the id of the new run, or null if approvals are missing. */
+  resumeRun: (cluster: string, by: Requester) => Promise<string | null>;
+  /** Rejects the pending request to resume or roll back a run. */
+  rejectFollowUp: (cluster: string, by: Requester) => Promise<void>;
+  /** Adds a refused request to the history. */
+  recordRefusal: (cluster: string, refusal: Extract<HistoryBody, { kind: "refused" }>) => Promise<void>;
   /** Lets the automatic renewals of other clusters continue, although an automatic run of this cluster failed. */
   acknowledgeFailure: (cluster: string, by: Requester) => Promise<void>;
 }

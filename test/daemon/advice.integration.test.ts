@@ -26,10 +26,13 @@ async function daemon(folder = freshFolder(), ...args: readonly string[]): Promi
   return (await startServe(folder, { args })).address;
 }
 
-async function requestPlan(address: string): Promise<CliResult> {
+async function requestPlan(address: string, query = ""): Promise<CliResult> {
   const { csrf } = (await (await fetch(`http://${address}/api/session`)).json()) as { readonly csrf: string };
   const headers = { "x-csrf-token": csrf, "content-type": "application/json" };
-  const response = await fetch(`http://${address}/api/clusters/prod/plan`, { method: "POST", headers });
+  const response = await fetch(`http://${address}/api/clusters/prod/plan${query}`, {
+    method: "POST",
+    headers,
+  });
   return { code: response.status, out: await response.text(), err: "" };
 }
 
@@ -49,9 +52,8 @@ it("advises how to renew a cluster that is not due, and how to see why a plan fa
   const state = freshFolder();
   const shell: Shell = (command) => localShell()(`${command} --state-dir ${state}`);
   const request = () => requestPlan(address);
-  expect(await typeAdvice("error not-now: perennial renew", request, { shell })).toContain(
-    "renewed and verified",
-  );
+  const [query] = /\?early=\w+/.exec((await request()).out)!;
+  expect((await requestPlan(address, query)).code).toBe(201);
   writeFileSync(join(folder, "prod.yaml"), `${text}params: {nonsense: x}\n`);
   const exits = { "perennial plan": 2 };
   expect(await typeAdvice("error tool-failed: perennial plan", request, { shell, exits })).toContain(

@@ -90,7 +90,8 @@ it("plans ahead, runs the approved plan, and scans again", async () => {
     "备份",
     "签发",
     "暂存",
-    "滚动",
+    "替换",
+    "重启",
     "验证",
   ]);
   await service.approve(id ?? "", { start: "now", ticket: "CHG-7", allowed: false }, wei);
@@ -178,7 +179,7 @@ it("resumes a stopped run, and shows its earlier progress", async () => {
     action: { kind: "resume", run: first },
   });
 
-  const second = await service.resumeRun("edge-hz", wei);
+  const second = (await service.resumeRun("edge-hz", wei))!;
   expect(service.runs("en").map(({ after }) => after)).toEqual([null, second]);
   expect(await service.run(first, "en")).toMatchObject({ resume: null, undo: null });
   await clock.pass(500);

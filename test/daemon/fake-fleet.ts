@@ -3,22 +3,17 @@ import { createHash } from "node:crypto";
 import { fileAddress } from "../../src/core/model/address.ts";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
 import { defaultRenewalPolicy, type RenewalPolicy } from "../../src/core/model/cluster/renewal-policy.ts";
-import { type OperationRequest, operationTraits } from "../../src/core/model/plan/operation-request.ts";
+import type { OperationRequest } from "../../src/core/model/plan/operation-request.ts";
 import { noReason } from "../../src/core/model/reason.ts";
 import type { Clock } from "../../src/daemon/clock.ts";
-import type {
-  Commands,
-  PlanOutcome,
-  RunCommands,
-  Journal,
-  ProposalOutcome,
-} from "../../src/daemon/commands/commands.ts";
+import type { Commands, PlanOutcome, Journal, ProposalOutcome } from "../../src/daemon/commands/commands.ts";
 import type { ClusterFile } from "../../src/daemon/model/cluster-file.ts";
 import type { Notification } from "../../src/daemon/model/events.ts";
-import type { RunLine, RunOrder } from "../../src/daemon/model/run.ts";
+import type { RunOrder } from "../../src/daemon/model/run.ts";
 import type { ScannedCertificate, ScanResult, InClusterScan } from "../../src/daemon/model/scan-result.ts";
 import type { Requests } from "../../src/daemon/service.ts";
 import { jsonColumn } from "../../src/daemon/store/sql.ts";
+import { actor, fakeRuns } from "./fake-runs.ts";
 import { nextTurn } from "./manual-clock.ts";
 import {
   createFile,
@@ -54,6 +49,10 @@ export interface FakeCluster {
   /** The run that is in progress. */
   run: RunOrder | null;
   runMs: number;
+  /** How the next runs end instead: killed, or interrupted by a signal from outside the daemon. */
+  interruption: "killed" | "interrupted" | null;
+  /** The outcome of a run that the daemon stops; null if the run finishes first. */
+  onStop: "abandoned" | "interrupted" | null;
   /** Newest first. */
   journals: readonly Journal[];
   /** False if the last scan failed, or missed a node or the webhooks. */
@@ -81,7 +80,6 @@ export interface FleetOptions extends SimulatedOverrides {
 
 export const runMs = 5_000;
 const path = "/etc/kubernetes/pki/apiserver.crt";
-const actor = { host: "daemon", pid: 1 };
 const nodes = ["m1", "m2", "m3"];
 const text = (message: string) => ({ en: message, zh: message });
 
@@ -105,7 +103,8 @@ export async function startFleet(
           ? { failure: text("timed out") }
           : { scan: scan(cluster(id), clock.now()) };
       },
-      plan: async ({ id }, { withinMs }) => plan(cluster(id), clock.now(), withinMs),
+      plan: async ({ id }, { withinMs, isEarly }) =>
+        plan(cluster(id), clock.now(), isEarly ? Infinity : withinMs),
       propose: async (_, request) => propose(request),
       listJournals: async ({ id }) => (cluster(id).unreachable === "all" ? null : cluster(id).journals),
       renderPlan: () => "",
@@ -191,6 +190,8 @@ function createCluster({
     findings: [],
     run: null,
     runMs,
+    interruption: null,
+    onStop: null,
     journals: [],
     wasFullyScanned: false,
     scannedAt: 0,
@@ -332,49 +333,5 @@ function plan({ file, expiries }: FakeCluster, now: number, withinMs: number): P
       work: [],
       proofs: [],
     },
-  };
-}
-
-/** Runs take `runMs`, and continue while no daemon follows them. */
-function fakeRuns(getCluster: (id: string) => FakeCluster, clock: Clock): RunCommands {
-  const runs = new Map<string, { lines: RunLine[]; listeners: Set<(line: RunLine) => void> }>();
-  const finish = ({ key, cluster: id, what, request }: RunOrder): void => {
-    const [cluster, at, { lines, listeners }] = [getCluster(id), clock.now(), runs.get(key)!];
-    const code = cluster.runError;
-    if (code === null && request === undefined)
-      cluster.expiries = nodes.map(() => at + (what === "rollback" ? 20 : 365) * dayMs);
-    const state = code === null ? "succeeded" : "abandoned";
-    const reaches = request && operationTraits[request.operation].goal;
-    cluster.journals = cluster.journals.map((one) =>
-      one.run === key ? { ...one, state, ...(reaches && { reaches }) } : one,
-    );
-    cluster.run = null;
-    lines.push(
-      code === null
-        ? { at, result: { run: key, outcome: "succeeded", rolledBack: false } }
-        : { at, error: { code, message: text(code), next: { en: [], zh: [] } } },
-      { at, gone: true },
-    );
-    for (const listener of listeners) lines.forEach((line) => listener(line));
-  };
-  return {
-    start: async (order) => {
-      runs.set(order.key, { lines: [], listeners: new Set() });
-      const cluster = getCluster(order.cluster);
-      const journal = { run: order.key, startedAt: clock.now(), planDigest: `sha256:${order.plan}`, actor };
-      cluster.run = order;
-      cluster.journals = [{ ...journal, state: "running-or-crashed" }, ...cluster.journals];
-      clock.after(cluster.runMs, () => finish(order));
-    },
-    hasRun: (key) => runs.has(key),
-    follow: ({ key }, listener) => {
-      const { lines, listeners } = runs.get(key)!;
-      lines.forEach((line) => listener(line));
-      listeners.add(listener);
-      return () => listeners.delete(listener);
-    },
-    stop: () => {},
-    findProcess: () => null,
-    deleteRunsExcept: () => {},
   };
 }

@@ -4,6 +4,7 @@ import { fileAddress } from "../../src/core/model/address.ts";
 import { tryParseSelector } from "../../src/core/model/cluster/labels.ts";
 import { noReason } from "../../src/core/model/reason.ts";
 import { renderPrometheus } from "../../src/report/metrics/prometheus.ts";
+import { statusHeadline } from "../../src/report/text/checks/cluster-status-text.ts";
 import { day, makeFacts, makeLeaf, makeWebhookFacts, now } from "../support/in-cluster-facts.ts";
 import { listNotifications, startFleet } from "./fake-fleet.ts";
 import {
@@ -28,7 +29,10 @@ describe("a cluster with nodes and a failing webhook", () => {
     const view = fleet.service.cluster("prod", "en");
     expect(view?.row).toMatchObject({
       status: "due",
-      headline: "1 problem with certificates inside the cluster.",
+      isCritical: true,
+      effect: "Some requests for configmaps are rejected, because a webhook is failing.",
+      headline: "Some requests for configmaps are rejected, because a webhook is failing.",
+      operation: { request: { operation: "repair", names: ["webhook/policy"] }, plan: null },
       detail: expect.stringContaining("policy"),
       command: "perennial repair webhook/policy -f prod.yaml",
       action: { kind: "look" },
@@ -71,6 +75,8 @@ describe("a cluster with nodes and a failing webhook", () => {
   it("keeps offering a renewal that is due, and reports the webhook as critical", async () => {
     const fleet = await startFleet([{ id: "prod", days: 10, inCluster }]);
     expect(fleet.service.cluster("prod", "en")?.row).toMatchObject({
+      effect: expect.stringMatching(/^Some requests/),
+      operation: { request: { operation: "repair" } },
       detail: expect.stringContaining("Also inside the cluster: "),
       command: "perennial renew -f prod.yaml",
       action: { kind: "plan" },
@@ -130,4 +136,13 @@ it("exports pending CSRs and unchecked items, once for several clusters", () => 
       `perennial_unchecked_items{cluster="${cluster}",resource="pods/portforward"} 1`,
     ]),
   ]);
+});
+
+it.each([
+  [["CREATE"], ["pods", "services"], false, "Pods cannot be created, because a webhook is failing."],
+  [["*"], ["*"], true, "Pods cannot be created if they match a failing webhook."],
+  [["DELETE"], ["pods"], false, "Some requests for pods are rejected, because a webhook is failing."],
+])("states the effect of a failing webhook for %j of %j", (operations, resources, isPartial, expected) => {
+  const effect = { code: "requests-rejected", operations, resources, isPartial } as const;
+  expect(statusHeadline({ code: "in-cluster", count: 1, effect }, now, "en")).toBe(expected);
 });

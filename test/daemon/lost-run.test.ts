@@ -1,17 +1,19 @@
 // A run outlives its replica. Another replica takes its state from the cluster's lock and journals.
 import { expect, it } from "vitest";
+import type { OperationRequest } from "../../src/core/model/plan/operation-request.ts";
 import { startNow } from "../support/daemon-client.ts";
-import { listNotifications, startFleet } from "./fake-fleet.ts";
+import { listNotifications, startFleet, planOperation } from "./fake-fleet.ts";
 import { hourMs, minuteMs, start } from "./simulated.ts";
 
-const wei = { user: "wei", role: "approver" } as const;
+const wei = { user: "wei", role: "admin" } as const;
 
 /** Starts a run of three minutes, and kills its replica before it has reported a journal. */
-async function loseReplica() {
+async function loseReplica(request?: OperationRequest) {
   const fleet = await startFleet([{ id: "a", days: 20 }], { replica: "first" });
   const cluster = fleet.cluster("a");
   cluster.runMs = 3 * minuteMs;
-  await fleet.service.approve(fleet.service.plans("en")[0]!.id, startNow, wei);
+  const plan = request ? await planOperation(fleet, "a", request, wei) : fleet.service.plans("en")[0]!.id;
+  await fleet.service.approve(plan, startNow, wei);
   await fleet.clock.pass(1000);
   await fleet.kill();
   const { service } = await fleet.addReplica("second");
@@ -35,6 +37,12 @@ it("reports a run that finishes without its replica as running, and then as succ
   await clock.pass(minuteMs);
   expect(await listKinds()).toEqual(kinds);
   expect((await listNotifications(fleet)).filter(({ kind }) => kind === "run")).toEqual([]);
+});
+
+it("reports a rotation that reaches its pause without its replica as succeeded", async () => {
+  const { service, clock } = await loseReplica({ operation: "rotate", names: ["sa"] });
+  await clock.pass(5 * minuteMs);
+  expect(service.runs("en")).toMatchObject([{ state: "succeeded", isPaused: true }]);
 });
 
 it("corrects the result when an unreachable cluster can be read again", async () => {

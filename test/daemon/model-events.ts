@@ -1,7 +1,7 @@
 // The events from which model.test.ts builds its random histories.
 import type { RenewalPolicy } from "../../src/core/model/cluster/renewal-policy.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
-import type { PlanRow } from "../../src/daemon/views/documents.ts";
+import type { PlanRow, RunRow, User } from "../../src/daemon/views/documents.ts";
 import { startNow } from "../support/daemon-client.ts";
 import { type FakeCluster, type FakeFleet, forbiddenWebhooks, planOperation } from "./fake-fleet.ts";
 import type { Oracle } from "./model-oracle.ts";
@@ -10,7 +10,6 @@ import { dayMs, hourMs, minuteMs, type Simulated } from "./simulated.ts";
 
 export const ids = ["a", "b", "c"];
 const wei = { user: "wei", role: "admin" } as const;
-const lin = { user: "lin", role: "approver" } as const;
 const daily = (from: number, to: number) => [
   { days: [0, 1, 2, 3, 4, 5, 6], from: from * 60, to: to * 60, zone: "UTC" },
 ];
@@ -62,6 +61,42 @@ export function setDatabaseDown(world: World, isDown: boolean): boolean {
 const findPlan = ({ daemon, choose }: World, { file }: FakeCluster): PlanRow | undefined =>
   choose(daemon.service.plans("en").filter(({ cluster }) => cluster === file.id));
 
+/** Chooses the users of one or two requests. As in the HTTP server, a removed user and a viewer are refused. */
+function chooseUsers({ choose, oracle }: World): readonly User[] {
+  const names = choose([
+    ["wei"],
+    ["lin"],
+    ["kai"],
+    ["wei", "wei"],
+    ["wei", "lin"],
+    ["lin", "wei"],
+    ["wei", "kai"],
+    ["kai", "wei"],
+  ]);
+  return names.flatMap((user) =>
+    oracle.hasRole(user, "approver") ? { user, role: oracle.roles.get(user)! } : [],
+  );
+}
+
+const findRun = ({ daemon }: World, { file }: FakeCluster): RunRow | undefined =>
+  daemon.service.runs("en").find(({ cluster }) => cluster === file.id);
+
+async function resume(world: World, cluster: FakeCluster): Promise<readonly User[]> {
+  const users = chooseUsers(world);
+  for (const user of users)
+    if (await isAccepted(world.daemon.service.resumeRun(cluster.file.id, user)))
+      world.oracle.recordFollowUp(cluster, { ...user, what: "resume", at: world.fleet.clock.now() });
+  return users;
+}
+
+async function stop(world: World, cluster: FakeCluster): Promise<unknown> {
+  const run = findRun(world, cluster);
+  cluster.onStop = world.choose(["abandoned", "interrupted", "interrupted"] as const);
+  if (run === undefined || !(await isAccepted(world.daemon.service.stopRun(run.id, wei)))) return null;
+  world.oracle.recordStop(run.id);
+  return cluster.onStop;
+}
+
 export const events = {
   scan: ({ daemon }, { file }) => isAccepted(daemon.service.scan(file.id, wei)),
   reachability: ({ choose }, cluster) =>
@@ -86,13 +121,62 @@ export const events = {
     if (plan === undefined || world.isDatabaseDown) return null;
     const starts = (await daemon.service.plan(plan.id, "en").catch(() => null))?.starts.map(({ id }) => id);
     const start = choose(["now", ...(starts ?? [])]);
-    const users = choose([[wei], [lin], [wei, wei], [wei, lin], [lin, wei]]);
+    const users = chooseUsers(world);
     for (const user of users) {
       const { service } = choose([daemon, ...(world.replicas ?? [])]);
       if (await isAccepted(service.approve(plan.id, { ...startNow, start }, user)))
         oracle.recordApproval(cluster, { ...user, digest: plan.digest, start, at: fleet.clock.now() });
     }
     return [plan.operation, start, users.map(({ user }) => user)];
+  },
+  stop,
+  resume,
+  // A run lasts only seconds, so separate events would seldom meet one.
+  interruptAndResume: async (world, cluster): Promise<unknown> => {
+    const approval = await events.approve(world, cluster);
+    await world.fleet.clock.pass(1_000);
+    const ending = world.choose([true, false])
+      ? await stop(world, cluster)
+      : (cluster.interruption = "killed");
+    await world.fleet.clock.pass(cluster.runMs + 1_000);
+    cluster.interruption = null;
+    return [approval, ending, await resume(world, cluster)];
+  },
+  rollBack: async (world, cluster) => {
+    const [run, users] = [findRun(world, cluster), chooseUsers(world)];
+    for (const user of users)
+      if (run !== undefined && (await isAccepted(world.daemon.service.rollBackRun(run.id, user, true))))
+        world.oracle.recordFollowUp(cluster, {
+          ...user,
+          what: "rollback",
+          journal: run.journalId,
+          at: world.fleet.clock.now(),
+        });
+    return [run?.id, users];
+  },
+  rejectFollowUp: async ({ daemon, oracle }, cluster) => {
+    if (await isAccepted(daemon.service.rejectFollowUp(cluster.file.id, wei)))
+      oracle.recordFollowUpRejection(cluster);
+  },
+  editUser: ({ choose, oracle }) => {
+    const [user, role] = [
+      choose(["lin", "kai"]),
+      choose([null, "viewer", "approver", "admin", "admin"] as const),
+    ];
+    oracle.roles.set(user, role);
+    return [user, role];
+  },
+  // The approvals that are open at this moment must stop counting.
+  approveAndRemoveUser: async (world, cluster): Promise<unknown> => {
+    const { choose, oracle, fleet } = world;
+    const request = choose([events.approve, events.rollBack]);
+    const [user, first] = [choose(["lin", "kai"]), await request(world, cluster)];
+    const role = oracle.roles.get(user)!;
+    oracle.roles.set(user, null);
+    const second = await request(world, cluster);
+    await fleet.clock.pass(1_000);
+    oracle.roles.set(user, role);
+    return [first, user, second];
   },
   reject: async (world, cluster) => {
     const plan = findPlan(world, cluster);
@@ -184,6 +268,8 @@ export const weightedEvents = [
   "approve",
   "approve",
   "reject",
+  "rollBack",
+  "resume",
   "startReplica",
   "restoreOldCertificates",
 ] as (keyof typeof events)[];

@@ -17,14 +17,10 @@ import { configure, startReceiver } from "./receivers.ts";
 import type { SharedDatabase } from "./shared-database.ts";
 import { hourMs, minuteMs } from "./simulated.ts";
 
-/** In these histories, a rotation succeeds after its replica was lost. */
-const lostRotationSeeds = [99, 109];
-export const seeds = [
-  ...new Set([
-    ...Array.from({ length: Number(process.env["MODEL_SEEDS"] ?? 16) }, (_, index) => index + 1),
-    ...lostRotationSeeds,
-  ]),
-];
+export const seeds = Array.from(
+  { length: Number(process.env["MODEL_SEEDS"] ?? 18) },
+  (_, index) => index + 1,
+);
 const eventsPerSeed = 80;
 
 function createChooser(seed: number): Choose {
@@ -42,6 +38,7 @@ export async function createWorld(seed: number, database?: SharedDatabase): Prom
     days: choose([-1, 1, 5, 20, 31]),
     leaves: choose(["ask", "alone", "alone"] as const),
     windows,
+    requiredApprovals: choose([1, 2]),
   }));
   const waves = choose([[], [tryParseSelector("env=staging")!]]);
   const isShared = database !== undefined || seed % 2 === 0;
@@ -51,6 +48,7 @@ export async function createWorld(seed: number, database?: SharedDatabase): Prom
     settings: { maxAutomaticRuns, waves },
     ...(database && { database }),
     replica: isShared ? "first" : null,
+    hasRole: ({ account }, role) => oracle.hasRole(account, role),
     onStart: oracle.checkStart,
   });
   return {

@@ -29,6 +29,10 @@ afterAll(() => {
       "outage",
       "operation",
       "two-approvers",
+      "resume",
+      "resume-by-two",
+      "rollback",
+      "rollback-by-two",
     ]),
   );
 });

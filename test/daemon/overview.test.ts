@@ -101,6 +101,8 @@ it.each([
     node: "m1",
     state: "ok",
     management: "renew",
+    usedBy: ["etcd"] as readonly string[],
+    usages: ["serverAuth"] as readonly string[],
     ...dates,
   } as ScannedCertificate;
   const file = createFile({ policy: { ...defaultRenewalPolicy, before: { ms: 60 * dayMs } } });

@@ -119,7 +119,13 @@ it("scans, plans, runs and rolls back, and reads a changed cluster file again", 
     });
     const queued = recordWith({ runs: [createRun(own, toRunScope(planned.summary), false)] });
     const record = recordOutput(queued, { lines, nodesDone: 0, now: Date.now() });
-    return { record, run: record.runs[0]!, plan: planned.summary, output: { lines, resumed: null } };
+    return {
+      record,
+      run: record.runs[0]!,
+      plan: planned.summary,
+      output: { lines, resumed: null },
+      now: Date.now(),
+    };
   };
   const run = await execute(order);
   expect(toRunView(run, "en")).toMatchObject({ state: "succeeded", by: "wei", next: [] });

@@ -45,7 +45,7 @@ const order: RunOrder = {
 function runWith(...lines: readonly RunLine[]): RunDetails {
   const queued = recordWith({ runs: [createRun(order, toRunScope(plan), false)] });
   const record = recordOutput(queued, { lines, nodesDone: 0, now: 0 });
-  return { record, run: record.runs[0]!, plan, output: { lines, resumed: null } };
+  return { record, run: record.runs[0]!, plan, output: { lines, resumed: null }, now: 0 };
 }
 
 it("shows the current node first, at its next step", () => {

@@ -32,6 +32,7 @@ async function scanCluster(roots: readonly string[], policy = "") {
     stateDirectory: freshFolder(),
   });
   const daemon = await startDaemon({
+    hasRole: () => true,
     source: openClusterDirectory(directory, []),
     commands: policy !== "" ? commands : { ...commands, plan: async () => ({ nothing: true }) },
     openSql: openSqlite(":memory:"),

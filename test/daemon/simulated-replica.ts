@@ -11,6 +11,7 @@ const ignoreLog = (): void => {};
 
 export function startSimulatedReplica(url: string, notify?: NotifyConfig): Promise<Daemon> {
   return startDaemon({
+    hasRole: () => true,
     ...simulate({ count: 2, seed: "test", clock: machineClock, scanMs: 0, stepMs: 100 }),
     notify,
     openSql: openPostgresql(url),

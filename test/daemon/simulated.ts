@@ -88,6 +88,7 @@ async function launch(environment: Environment, overrides: SimulatedOverrides): 
     return { ...connection, all };
   };
   const service = await startDaemon({
+    hasRole: () => true,
     ...defaults,
     openSql,
     engine: createLocalEngine(),

@@ -52,7 +52,7 @@ describe("PostgreSQL", needs("postgres"), () => {
     const old = await open();
     onTestFinished(old.close);
     await old.all(
-      "DROP TABLE replicas; ALTER TABLE revision_3 RENAME TO revision; DELETE FROM migration WHERE number = 3",
+      "DROP TABLE replicas; ALTER TABLE revision_4 RENAME TO revision; DELETE FROM migration WHERE number >= 3",
     );
     const run = { order: { key: "r" }, state: "running", heartbeatAt: start - 5000 };
     await old.all("INSERT INTO runs VALUES ('r', 'prod', 1, NULL, ?)", [JSON.stringify(run)]);

@@ -1,49 +1,18 @@
 // Two users operate a cluster with production workloads from the dashboard, in a real browser.
 import { readFileSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { passwordHash, writeWebConfig } from "../daemon/http/server.ts";
-import { startBrowser } from "../support/browser.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { needs } from "../support/prerequisites.ts";
-import { startServe } from "../support/serve.ts";
+import { button, confirmRollback, expectResult, openDashboard } from "../web/two-approvers.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
 import { startCommand } from "./cluster/process.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { deployScenario } from "./cluster/webhooks.ts";
 
-const users = `
-basic_auth_users: { planner: "${passwordHash}", approver: "${passwordHash}" }
-perennial_roles: { planner: admin, approver: admin }
-`;
 const rotation = ["front-proxy-ca", /--restart-workloads/];
-
-/** Starts a daemon for `directory`, which has prod.yaml, and logs both users in. */
-async function openDashboard(directory: string): Promise<{ planner: Page; approver: Page }> {
-  const { address } = await startServe(directory, {
-    args: ["--web-config", writeWebConfig(users)],
-    page: resolve(import.meta.dirname, "../../dist/web"),
-  });
-  const browser = await startBrowser();
-  onTestFinished(() => browser.close());
-  const logIn = async (user: string): Promise<Page> => {
-    const page = await browser.newPage({
-      baseURL: `http://${address}`,
-      locale: "en-US",
-      reducedMotion: "reduce",
-    });
-    page.setDefaultTimeout(120_000);
-    await page.goto("/");
-    await page.getByLabel("User").fill(user);
-    await page.getByLabel("Password").fill("right");
-    await page.getByRole("button", { name: "Log in" }).click();
-    await page.locator("#main").waitFor();
-    return page;
-  };
-  return { planner: await logIn("planner"), approver: await logIn("approver") };
-}
 
 function writeClusterFile({ directory }: Cluster): string {
   const clusters = freshFolder();
@@ -99,26 +68,6 @@ async function approve(page: Page, title: string, result = "completed and verifi
   await expectResult(page, result);
 }
 
-async function expectResult(page: Page, result: string): Promise<void> {
-  await page
-    .locator(".facts")
-    .getByText(/^took /)
-    .waitFor({ timeout: 900_000 });
-  expect(await page.locator("h1").innerText(), await page.locator("#main").innerText()).toContain(result);
-}
-
-/** Rolls back the run that the page shows. */
-async function rollBack(page: Page): Promise<void> {
-  const url = page.url();
-  await page.getByRole("button", { name: "Roll back…" }).click();
-  await page.getByRole("button", { name: "Confirm rollback" }).click();
-  await page.waitForURL("**/runs");
-  await page.goto(url);
-  await page.getByRole("link", { name: "View the follow-up run" }).click();
-  await page.getByText(/^Rollback of run /).waitFor();
-  await expectResult(page, "all changes were rolled back");
-}
-
 describe("the dashboard on a production cluster", needs("cluster", "coredns", "chromium"), () => {
   const getCluster = useCluster(() => startCluster({ workers: 2, isProduction: true }));
 
@@ -128,7 +77,8 @@ describe("the dashboard on a production cluster", needs("cluster", "coredns", "c
     const { planner, approver } = await openDashboard(writeClusterFile(cluster));
     await cluster.mark();
 
-    await plan(planner, "Repair a webhook", [webhook.target]);
+    await planner.locator(".row.is-down").getByRole("button", { name: "Review and repair" }).click();
+    await planner.getByText("Requested by planner").waitFor();
     await plan(planner, "Rotate keys", rotation);
     expect(await webhook.request()).toMatchObject({ failed: 1 });
     await approve(approver, `Repair ${webhook.target}`);
@@ -152,7 +102,8 @@ describe("the dashboard on a production cluster", needs("cluster", "coredns", "c
     await plan(planner, "Rotate keys", rotation);
     await approve(approver, "Rotate front-proxy-ca", "has reached its pause");
     expect(readCa()).not.toBe(before);
-    await rollBack(approver);
+    await button(approver, "Roll back…").click();
+    await confirmRollback(approver);
 
     expect(readCa()).toBe(before);
     await cluster.prove();
@@ -173,7 +124,9 @@ describe("the dashboard on a production cluster", needs("cluster", "coredns", "c
     await plan(planner, "Repair a webhook", [webhook.target]);
     await approve(approver, `Repair ${webhook.target}`);
     expect(await webhook.request()).toMatchObject({ failed: 0 });
-    await rollBack(approver);
+    await button(approver, "Roll back…").click();
+    await approver.getByLabel("I accept this risk").check();
+    await confirmRollback(approver);
     expect(await webhook.request()).toMatchObject({ failed: 1 });
   });
 });

@@ -127,6 +127,7 @@ async function serve(
     require(${JSON.stringify(builtCli())});`,
   );
   const service = await startDaemon({
+    hasRole: () => true,
     source: {
       directory,
       list: async () => (await files.list()).map((file) => ({ ...file, isLive: true })),

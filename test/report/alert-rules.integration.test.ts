@@ -152,6 +152,8 @@ const cases: readonly (readonly [series: Series, ...alerts: string[]])[] = [
   [onNodes('perennial_lock_timestamp_seconds{run="r"} -90000'), ...times(3, "PerennialLockHeld")],
   [['perennial_plan_latest_start_timestamp_seconds{cluster="a",plan="p"} 90000'], "PerennialPlanWaits"],
   [['perennial_clock_jump_seconds{cluster="a",node="m1"} 90000'], "PerennialClockJumped"],
+  [[...expiring(25), 'perennial_renewal_scheduled{cluster="a"} 1']],
+  [['perennial_run{cluster="a",run="r",state="cancelled"} 1']],
   [[status("down")], "PerennialClusterDown"],
   [[...expiring(300), status("due")], "PerennialClusterNeedsAttention"],
   [

@@ -34,7 +34,7 @@ type Translation = readonly [en: string, zh: string];
 
 interface FakeCluster extends Omit<
   ClusterRow,
-  "standing" | "labels" | "headline" | "detail" | "readAt" | "since" | "command"
+  "standing" | "labels" | "effect" | "note" | "headline" | "detail" | "readAt" | "since" | "command"
 > {
   readonly headline: Translation;
   readonly detail?: Translation;
@@ -60,6 +60,8 @@ export function createFakeService(more = 0): FakeService {
     ...one,
     labels: one.labels ?? {},
     standing: toLegacyStatus(one.status),
+    effect: pick(one.headline, lang),
+    note: "",
     headline: pick(one.headline, lang),
     detail: pick(one.detail ?? ["", ""], lang),
     command:
@@ -172,8 +174,10 @@ export function createFakeService(more = 0): FakeService {
     },
     rollBackRun: (id, { user }) => {
       requests.push(`undo ${id} by ${user}`);
-      return Promise.resolve();
+      return Promise.resolve(runId);
     },
+    rejectFollowUp: async (id, { user }) => void requests.push(`reject the follow-up of ${id} by ${user}`),
+    recordRefusal: async () => {},
     metrics: () => new Uint8Array(),
     listUnreadyReasons: () => [],
     follow: (follower) => {
@@ -462,6 +466,7 @@ function runView({ now, ticks }: { readonly now: number; readonly ticks: number 
   const isDone = doneAt >= phases.length;
   return {
     journalId: null,
+    requiredApprovals: 1,
     id: runId,
     cluster: "edge-hz",
     state: isDone ? "succeeded" : "running",

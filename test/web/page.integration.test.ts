@@ -92,7 +92,7 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
   const query = (): string => new URL(page.url()).search;
   const rows = (): Promise<readonly string[]> => page.locator(".which > a").allInnerTexts();
 
-  it("lists down clusters first, with a command and a button, and names them in the tab title", async () => {
+  it("lists down clusters first, with a button and no command, and names them in the tab title", async () => {
     await show("/");
     expect(await headline()).toBe("pay-prod is down, 3 more need attention");
     expect(await page.title()).toBe("pay-prod is down, 3 more need attention · Perennial");
@@ -104,7 +104,7 @@ describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
       "Healthy 4",
     ]);
     const first = page.locator(".row").first();
-    expect(await first.locator("code").innerText()).toBe("perennial renew -f pay-prod.yaml");
+    expect(await first.locator("code").count()).toBe(0);
     await first.getByRole("link", { name: "Review and renew pay-prod" }).click();
     await expect.poll(() => page.url()).toContain(`/plans/${planId}`);
   });

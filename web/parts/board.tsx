@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useMemo, useRef } from "preact/hooks";
 import type { ClusterRow, SearchHit } from "../../src/daemon/views/documents.ts";
 import { usePage } from "../page.ts";
-import { type DisplayStatus, statusOrder, toDisplayStatus } from "../status.ts";
+import { type DisplayStatus, statusOrder, toDisplayStatus, isUrgent } from "../status.ts";
 import type { Scale } from "../timeline.ts";
 import { Axis } from "./axis.tsx";
 import { Row } from "./row.tsx";
@@ -55,7 +55,7 @@ export function Board({ rows, now, hits }: BoardProps): JSX.Element {
         return (
           <section key={group} aria-labelledby={`group-${group}`}>
             <div class="group">
-              <h2 id={`group-${group}`} class={group === "down" ? "down" : ""}>
+              <h2 id={`group-${group}`} class={isUrgent(group) ? "down" : ""}>
                 {words.statuses[group]} <span>{ids.length}</span>
               </h2>
             </div>

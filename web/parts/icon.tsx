@@ -1,5 +1,6 @@
 // Status icons. Each has a distinct shape, so that it can be recognized without color.
 import type { JSX } from "preact";
+import type { RunRow } from "../../src/daemon/views/documents.ts";
 import type { DisplayStatus } from "../status.ts";
 
 export type Shape = "down" | "due" | "live" | "lost" | "ok" | "todo";
@@ -21,6 +22,7 @@ const drawn: Record<Shape, JSX.Element> = {
 
 export const shapes: Record<DisplayStatus, readonly [Shape, Tone]> = {
   down: ["down", "down"],
+  critical: ["due", "down"],
   due: ["due", "due"],
   running: ["live", "live"],
   unreachable: ["lost", ""],
@@ -30,6 +32,20 @@ export const shapes: Record<DisplayStatus, readonly [Shape, Tone]> = {
   partial: ["lost", ""],
   healthy: ["ok", "quiet"],
 };
+
+const runShapes: Record<RunRow["state"], readonly [Shape, Tone]> = {
+  running: ["live", "live"],
+  succeeded: ["ok", "quiet"],
+  "rolled-back": ["todo", "quiet"],
+  stopped: ["due", "due"],
+  ended: ["todo", "quiet"],
+  cancelled: ["todo", "quiet"],
+  failed: ["down", "down"],
+};
+
+export function getRunShape(state: RunRow["state"], isIncomplete = false): readonly [Shape, Tone] {
+  return isIncomplete ? shapes.due : runShapes[state];
+}
 
 /** Renders a status icon. It is hidden from screen readers, because a text label is always next to it. */
 export function Icon({ shape, tone = "" }: { readonly shape: Shape; readonly tone?: Tone }): JSX.Element {

@@ -3,11 +3,11 @@ import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { ClusterRow, SearchHit } from "../../src/daemon/views/documents.ts";
 import { linkTo, type Page, usePage } from "../page.ts";
-import { toDisplayStatus } from "../status.ts";
+import { toDisplayStatus, isUrgent } from "../status.ts";
 import type { Scale } from "../timeline.ts";
-import { Command } from "./command.tsx";
 import { Icon, shapes } from "./icon.tsx";
 import { Labels } from "./labels.tsx";
+import { PendingChanges } from "./pending-changes.tsx";
 import { RowAction } from "./row-action.tsx";
 import { ScanAge } from "./scan-age.tsx";
 import { Track } from "./track.tsx";
@@ -31,7 +31,7 @@ function draw(page: Page, { row, scale, hits }: RowProps): JSX.Element {
   const { words } = page;
   const status = toDisplayStatus(row);
   const [shape, tone] = shapes[status];
-  const isDown = status === "down" && hits === undefined;
+  const isDown = isUrgent(status) && hits === undefined;
   const isQuiet = hits === undefined && (row.status === "healthy" || status === "unknown");
   return (
     <li class={isDown ? "row is-down" : "row"}>
@@ -59,13 +59,18 @@ function Why({ row, isDown }: { readonly row: ClusterRow; readonly isDown: boole
   const { words } = usePage();
   return (
     <>
-      {isDown ? <b>{row.headline}</b> : row.headline}
-      {row.detail === "" ? null : `${words.space}${row.detail}`}
+      {isDown ? <b>{row.effect}</b> : row.effect}
+      {row.note === "" ? null : (
+        <span class={isDown ? "" : "quiet-text"}>
+          {words.space}
+          {row.note}
+        </span>
+      )}
       {words.space}
       <small class="scan-age">
         <ScanAge row={row} />
       </small>
-      {row.command === null || row.action === null ? null : <Command text={row.command} />}
+      <PendingChanges row={row} />
     </>
   );
 }

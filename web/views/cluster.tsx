@@ -4,11 +4,14 @@ import { useState } from "preact/hooks";
 import type { ClusterView, ShownFinding } from "../../src/daemon/views/documents.ts";
 import { linkTo, useDocument, usePage } from "../page.ts";
 import { ButtonWithCommand } from "../parts/button-with-command.tsx";
+import { Command } from "../parts/command.tsx";
 import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
 import { Icon, type Shape, shapes, type Tone } from "../parts/icon.tsx";
 import { Labels } from "../parts/labels.tsx";
+import { PendingChanges } from "../parts/pending-changes.tsx";
+import { PlanButton } from "../parts/plan-button.tsx";
 import { RecommendedActions } from "../parts/recommended-actions.tsx";
-import { ScanButton, RowAction } from "../parts/row-action.tsx";
+import { ScanButton, OperationButton, RenewalAction } from "../parts/row-action.tsx";
 import { ScanAge } from "../parts/scan-age.tsx";
 import { Sentence } from "../parts/sentence.tsx";
 import { Title } from "../parts/title.tsx";
@@ -22,9 +25,12 @@ export function Cluster({ id }: { readonly id: string }): JSX.Element {
   const { words } = page;
   const { value: cluster, problem } = useDocument<ClusterView>(`clusters/${encodeURIComponent(id)}`);
   if (cluster === null) return <DocumentPlaceholder title={id} problem={problem} />;
-  const { row, nodes, policy, look, findings, authorities, inCluster, operations } = cluster;
+  const { row, nodes, policy, look, findings, authorities, inCluster, operations, earlyRenewal } = cluster;
   const status = toDisplayStatus(row);
   const [shape, tone] = shapes[status];
+  const isAdvised =
+    row.command === look ||
+    findings.some(({ actions }) => actions.some(({ command }) => command === row.command));
   return (
     <>
       <p class="crumb">
@@ -46,19 +52,30 @@ export function Cluster({ id }: { readonly id: string }): JSX.Element {
             <a href={linkTo(page, { view: "history", cluster: id })}>{words.historyOf}</a>
           </p>
           <p class="reason">
-            {status === "healthy" ? row.headline : <b>{row.headline}</b>}
+            {status === "healthy" ? row.effect : <b>{row.effect}</b>}
+            {row.headline === row.effect || status === "partial" ? null : `${words.space}${row.headline}`}
             {row.detail === "" ? null : `${words.space}${row.detail}`}
           </p>
+          <PendingChanges row={row} />
         </div>
         <div class="act">
+          <OperationButton row={row} />
           {row.action === null || row.action.kind === "look" ? null : (
             <ButtonWithCommand command={row.command}>
-              <RowAction row={row} />
+              <RenewalAction row={row} />
             </ButtonWithCommand>
           )}
+          {row.action?.kind === "look" && row.command !== null && !isAdvised ? (
+            <Command text={row.command} />
+          ) : null}
           <ButtonWithCommand command={look}>
             <ScanButton row={row} />
           </ButtonWithCommand>
+          {earlyRenewal === undefined ? null : (
+            <PlanButton id={`early-${id}`} cluster={id} plan={earlyRenewal.plan} route="plan?early=true">
+              {words.renewEarly}
+            </PlanButton>
+          )}
         </div>
       </div>
       <Findings findings={findings} shown={row.action?.kind === "look" ? look : row.command} />

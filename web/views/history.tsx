@@ -5,7 +5,7 @@ import type { HistoryEntry, HistoryPage } from "../../src/daemon/views/documents
 import type { Address } from "../address.ts";
 import { linkTo, useDocument, usePage } from "../page.ts";
 import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
-import { Icon, shapes } from "../parts/icon.tsx";
+import { Icon, shapes, getRunShape, type Shape, type Tone } from "../parts/icon.tsx";
 import { ProblemMessage } from "../parts/problem-message.tsx";
 import { Title } from "../parts/title.tsx";
 import { useAction } from "../parts/use-action.ts";
@@ -103,11 +103,17 @@ function Filter({ query }: { readonly query: string }): JSX.Element {
   );
 }
 
+function getShape({ status, runState, isIncomplete }: HistoryEntry): readonly [Shape, Tone] {
+  if (runState !== undefined) return getRunShape(runState, isIncomplete);
+  // The only other entry with an outcome is a refused request.
+  return shapes[status ?? "due"];
+}
+
 function Line({ entry }: { readonly entry: HistoryEntry }): JSX.Element {
   const page = usePage();
   const { dates, words } = page;
-  const { at, cluster, text, more, status, outcome, run } = entry;
-  const [shape, tone] = status === null ? (["todo", "quiet"] as const) : shapes[status];
+  const { at, cluster, text, more, outcome, run } = entry;
+  const [shape, tone] = getShape(entry);
   return (
     <tr>
       <td class="quiet-text">{dates.time(at)}</td>

@@ -5,6 +5,7 @@ import type { ApprovalRequest, PlanView } from "../../src/daemon/views/documents
 import { linkTo, type Page, usePage } from "../page.ts";
 import { Command } from "../parts/command.tsx";
 import { Icon } from "../parts/icon.tsx";
+import { ApprovalCount, isOwnApproval } from "../parts/pending-changes.tsx";
 import { ProblemMessage } from "../parts/problem-message.tsx";
 import { type Action, useAction } from "../parts/use-action.ts";
 
@@ -32,6 +33,11 @@ export function PlanAnswerForm({ plan }: { readonly plan: PlanView }): JSX.Eleme
       {plan.state === "waiting" ? (
         <>
           <h2>{words.approval}</h2>
+          {plan.approvals?.count ? (
+            <p>
+              <ApprovalCount approvals={plan.approvals} />
+            </p>
+          ) : null}
           {isViewer ? <p>{words.viewerCannotApprove}</p> : form}
           <small>
             {words.exactly}
@@ -40,8 +46,12 @@ export function PlanAnswerForm({ plan }: { readonly plan: PlanView }): JSX.Eleme
               {plan.digest.slice(0, "sha256:".length + 8)}…{plan.digest.slice(-4)}
             </code>
           </small>
-          <small>{words.inTerminal}</small>
-          <Command text={plan.command} />
+          {plan.approvals === undefined ? (
+            <>
+              <small>{words.inTerminal}</small>
+              <Command text={plan.command} />
+            </>
+          ) : null}
         </>
       ) : (
         <Decision
@@ -94,7 +104,9 @@ function Form({
   const { words, session } = usePage();
   const { required = 1, given = [] } = approvals ?? {};
   const [start, setStart] = useState(given[0]?.start ?? starts[0]?.id ?? "now");
-  const isLast = given.filter((one) => one.start === start && one.by !== session.user).length + 1 >= required;
+  const agreeing = given.filter((one) => one.start === start);
+  const others = agreeing.filter((one) => !isOwnApproval(one, session));
+  const isLast = others.length + 1 >= required;
   const [isAllowed, setAllowed] = useState(false);
   const [note, setNote] = useState("");
   const submit = (event: Event): void => {
@@ -139,6 +151,8 @@ function Form({
       </label>
       {needsAdmin === true && session.role !== "admin" ? (
         <p>{words.onlyAdminsApprove}</p>
+      ) : !isLast && others.length < agreeing.length ? (
+        <p role="status">{words.awaitsOthers}</p>
       ) : (
         <button class="button strong" aria-disabled={action.isBusy}>
           {start === "now" && isLast ? words.approveAndStart : words.approve}
@@ -165,11 +179,12 @@ interface DecisionProps {
 
 function describeDecision(
   { words, dates }: Page,
-  { state, answeredBy, answeredAt, isAutomatic }: PlanView,
+  { state, answeredBy, answeredAt, isAutomatic, approvals }: PlanView,
 ): string {
   if (answeredBy === null || answeredAt === null || state === "stale") return words.planStates[state];
   if (state === "rejected") return words.rejectedBy(answeredBy, dates.moment(answeredAt));
-  return isAutomatic ? words.approvedAutomatically : words.approvedBy(answeredBy, dates.moment(answeredAt));
+  const names = approvals?.given.map(({ by }) => by).join(words.and) || answeredBy;
+  return isAutomatic ? words.approvedAutomatically : words.approvedBy(names, dates.moment(answeredAt));
 }
 
 function Decision({ plan, isBusy, onWithdraw }: DecisionProps): JSX.Element {

@@ -4,6 +4,7 @@ import type { Overview, PlanRow, PlanState } from "../../src/daemon/views/docume
 import { linkTo, useDocument, usePage } from "../page.ts";
 import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
 import { Icon, type Shape, type Tone } from "../parts/icon.tsx";
+import { ApprovalCount } from "../parts/pending-changes.tsx";
 import { Title } from "../parts/title.tsx";
 
 const shapes: Record<PlanState, readonly [Shape, Tone]> = {
@@ -22,7 +23,11 @@ export function Plans(): JSX.Element {
   if (plans === null) return <DocumentPlaceholder title={words.plans} problem={problem} />;
   // The daemon has already sorted them by urgency.
   const waiting = plans.filter(({ state }) => state === "waiting");
-  const others = plans.filter(({ state }) => state !== "waiting").sort((a, b) => b.madeAt - a.madeAt);
+  const sections = [
+    [words.inProgress, plans.filter(({ state }) => state === "running")],
+    [words.upcoming, plans.filter(({ state }) => state === "approved")],
+    [words.rejectedPlans, plans.filter(({ state }) => state === "rejected")],
+  ] as const;
   return (
     <>
       <div class="head">
@@ -32,11 +37,13 @@ export function Plans(): JSX.Element {
         </div>
       </div>
       {waiting.length === 0 ? null : <Table plans={waiting} isWaiting />}
-      {others.length === 0 ? null : (
-        <section class="part">
-          <h2>{words.answered}</h2>
-          <Table plans={others} isWaiting={false} />
-        </section>
+      {sections.map(([title, own]) =>
+        own.length === 0 ? null : (
+          <section key={title} class="part">
+            <h2>{title}</h2>
+            <Table plans={own} isWaiting={false} />
+          </section>
+        ),
       )}
     </>
   );
@@ -75,7 +82,7 @@ function Table({
 function Line({ plan }: { readonly plan: PlanRow }): JSX.Element {
   const page = usePage();
   const { words, dates } = page;
-  const { id, cluster, state, title, api, latestStart } = plan;
+  const { id, cluster, state, title, api, latestStart, approvals } = plan;
   const { value: overview } = useDocument<Overview>("overview");
   const isDown = overview?.clusters.some((row) => row.id === cluster && row.status === "down") === true;
   const isLate = isDown || (latestStart !== null && latestStart < Date.now());
@@ -89,7 +96,14 @@ function Line({ plan }: { readonly plan: PlanRow }): JSX.Element {
           <b>{cluster}</b>
         </a>
       </td>
-      <td>{title}</td>
+      <td>
+        {title}
+        {approvals?.count && approvals.count < approvals.required ? (
+          <p>
+            <ApprovalCount approvals={approvals} />
+          </p>
+        ) : null}
+      </td>
       <td class="quiet-text">{api}</td>
       {state === "waiting" ? (
         <td

@@ -1,18 +1,17 @@
 // The live view of a run: progress by node and step, the etcd quorum, and the verification results.
 import type { JSX } from "preact";
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { CellState, RunView } from "../../src/daemon/views/documents.ts";
-import { addressWith, linkTo, useDocument, usePage } from "../page.ts";
-import { ButtonWithCommand } from "../parts/button-with-command.tsx";
+import { linkTo, useDocument, usePage } from "../page.ts";
 import { Dependants } from "../parts/dependants.tsx";
 import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
 import { Icon, type Shape, type Tone } from "../parts/icon.tsx";
+import { ApprovalCount } from "../parts/pending-changes.tsx";
 import { ProblemMessage } from "../parts/problem-message.tsx";
 import { RecommendedActions } from "../parts/recommended-actions.tsx";
-import { Resume } from "../parts/row-action.tsx";
 import { Title } from "../parts/title.tsx";
-import { useAction } from "../parts/use-action.ts";
 import { useNow } from "../parts/use-now.ts";
+import { RunActions } from "./run-actions.tsx";
 
 export function Run({ id }: { readonly id: string }): JSX.Element {
   const page = usePage();
@@ -22,7 +21,19 @@ export function Run({ id }: { readonly id: string }): JSX.Element {
   useAnnouncements(run);
   if (isGone === true) return <MissingRun />;
   if (run === null) return <DocumentPlaceholder title={words.run} problem={problem} />;
-  const { cluster, startedAt, endedAt, by, title, quorum, actions, nodes } = run;
+  const {
+    cluster,
+    startedAt,
+    endedAt,
+    by,
+    approvers = [by],
+    stoppedBy,
+    pending,
+    title,
+    quorum,
+    actions,
+    nodes,
+  } = run;
   const at = nodes.findIndex(({ cells: own }) => own.some(({ state }) => state === "now"));
   const place = nodes.length < 2 || at < 0 ? "" : words.nodeOf(nodes[at]?.node ?? "", at + 1, nodes.length);
   const length = words.length(((endedAt ?? now) - startedAt) / 1000);
@@ -30,7 +41,8 @@ export function Run({ id }: { readonly id: string }): JSX.Element {
     <>
       <p class="crumb">
         <a href={linkTo(page, { view: "runs" })}>{words.runs}</a> /{" "}
-        <a href={linkTo(page, { id: cluster })}>{cluster}</a> / {run.id}
+        <a href={linkTo(page, { id: cluster })}>{cluster}</a>
+        {run.journalId === null ? "" : ` / ${run.journalId}`}
       </p>
       <ProblemMessage problem={problem} />
       <div class="head">
@@ -46,14 +58,22 @@ export function Run({ id }: { readonly id: string }): JSX.Element {
           />
           <p class="facts">
             <span>{title}</span>
-            <span>{words.startedBy(dates.moment(startedAt), by)}</span>
+            <span>{words.startedBy(dates.moment(startedAt), approvers)}</span>
+            {stoppedBy === undefined ? null : <span>{words.stoppedBy(stoppedBy)}</span>}
             <span>{endedAt === null ? words.since(length) : words.took(length)}</span>
             {run.after === null ? null : (
               <a href={linkTo(page, { view: "runs", id: run.after })}>{words.after}</a>
             )}
           </p>
+          {pending === undefined ? null : (
+            <p class="pending">
+              {pending.title}
+              {words.colon}
+              <ApprovalCount approvals={pending.approvals} />
+            </p>
+          )}
         </div>
-        <Actions run={run} />
+        <RunActions run={run} />
       </div>
       {actions.length === 0 ? null : (
         <section class="answer" aria-label={words.next}>
@@ -111,68 +131,6 @@ function useAnnouncements(run: RunView | null): void {
     if (last !== undefined) say(last[1]);
     before.current = new Set(ended.keys());
   }, [run, say, words]);
-}
-
-function Actions({ run }: { readonly run: RunView }): JSX.Element | null {
-  const page = usePage();
-  const { words, api, session, go } = page;
-  const { isBusy, problem, run: ask } = useAction();
-  const [isStopping, setStopping] = useState(false);
-  const [isOpen, setOpen] = useState(false);
-  const path = `runs/${encodeURIComponent(run.id)}`;
-  const stop = (): void =>
-    ask(async () => {
-      await api.send("POST", `${path}/stop`);
-      setStopping(true);
-    });
-  const undo = (): void =>
-    ask(async () => {
-      await api.send("POST", `${path}/undo${run.undoRisk === undefined ? "" : "?allowed=true"}`);
-      // The rollback is a separate run, which appears first in the list.
-      go(addressWith(page, { view: "runs" }));
-    });
-  return (
-    <div class="act">
-      {run.canStop && session.role !== "viewer" ? (
-        <ButtonWithCommand command={isStopping ? null : run.stop} host={run.host}>
-          <button type="button" class="button" aria-disabled={isBusy || isStopping} onClick={stop}>
-            {isStopping ? words.stopping : words.stopAfterStep}
-          </button>
-        </ButtonWithCommand>
-      ) : null}
-      {run.resume === null ? null : (
-        <ButtonWithCommand command={run.resume}>
-          <Resume cluster={run.cluster} />
-        </ButtonWithCommand>
-      )}
-      {run.undo === null ? null : (
-        <ButtonWithCommand command={run.undo}>
-          <button type="button" class="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-            {words.undo}
-          </button>
-        </ButtonWithCommand>
-      )}
-      {isOpen && run.undo !== null ? (
-        <section class="answer-box" aria-label={words.undoTitle}>
-          <h2>{words.undoTitle}</h2>
-          <p>{words.undoText}</p>
-          {run.undoRisk === undefined ? null : (
-            <p>
-              <b>{run.undoRisk}</b>
-            </p>
-          )}
-          {session.role === "admin" ? (
-            <button type="button" class="button" aria-disabled={isBusy} onClick={undo}>
-              {words.undoNow}
-            </button>
-          ) : (
-            <p>{words.onlyAdmins}</p>
-          )}
-        </section>
-      ) : null}
-      <ProblemMessage problem={problem} />
-    </div>
-  );
 }
 
 function Quorum({ quorum }: { readonly quorum: NonNullable<RunView["quorum"]> }): JSX.Element {

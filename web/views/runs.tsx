@@ -3,17 +3,9 @@ import type { JSX } from "preact";
 import type { RunRow } from "../../src/daemon/views/documents.ts";
 import { linkTo, useDocument, usePage } from "../page.ts";
 import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
-import { Icon, type Shape, type Tone } from "../parts/icon.tsx";
+import { Icon, getRunShape } from "../parts/icon.tsx";
+import { ApprovalCount } from "../parts/pending-changes.tsx";
 import { Title } from "../parts/title.tsx";
-
-const shapes: Record<RunRow["state"], readonly [Shape, Tone]> = {
-  running: ["live", "live"],
-  succeeded: ["ok", "quiet"],
-  "rolled-back": ["todo", "quiet"],
-  stopped: ["due", "due"],
-  ended: ["todo", "quiet"],
-  failed: ["down", "down"],
-};
 
 export function Runs(): JSX.Element {
   const { words } = usePage();
@@ -53,8 +45,8 @@ export function Runs(): JSX.Element {
 function Line({ run }: { readonly run: RunRow }): JSX.Element {
   const page = usePage();
   const { words, dates } = page;
-  const { id, cluster, state, title, by, startedAt, endedAt } = run;
-  const [shape, tone] = run.isIncomplete ? (["due", "due"] as const) : shapes[state];
+  const { id, cluster, state, title, by, approvers = [by], pending, startedAt, endedAt } = run;
+  const [shape, tone] = getRunShape(state, run.isIncomplete);
   return (
     <tr>
       <td class="together">
@@ -62,9 +54,18 @@ function Line({ run }: { readonly run: RunRow }): JSX.Element {
           <b>{cluster}</b>
         </a>
       </td>
-      <td>{title}</td>
+      <td>
+        {title}
+        {pending === undefined ? null : (
+          <p>
+            {pending.title}
+            {words.colon}
+            <ApprovalCount approvals={pending.approvals} />
+          </p>
+        )}
+      </td>
       <td class="quiet-text">
-        {words.startedBy(dates.moment(startedAt), by)}
+        {words.startedBy(dates.moment(startedAt), approvers)}
         {endedAt === null ? "" : `${words.clause}${words.took(words.length((endedAt - startedAt) / 1000))}`}
       </td>
       <td class="together">

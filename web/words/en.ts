@@ -7,6 +7,7 @@ const counted = (count: number, one: string): string => `${count} ${one}${count 
 
 const statuses: Record<DisplayStatus, string> = {
   down: "Down",
+  critical: "Critical",
   due: "Needs attention",
   running: "In progress",
   unreachable: "Unreachable",
@@ -32,6 +33,7 @@ const runStates: Record<RunRow["state"], string> = {
   "rolled-back": "rolled back",
   stopped: "interrupted",
   ended: "ended outside the daemon",
+  cancelled: "cancelled",
   failed: "failed",
 };
 
@@ -41,6 +43,7 @@ export const en = {
   comma: ", ",
   clause: ", ",
   colon: ": ",
+  and: " and ",
   otherLanguage: "中文",
   toContent: "Skip to content",
   main: "Main",
@@ -108,6 +111,10 @@ export const en = {
     old: "from the last scan",
   },
   reviewAndRenew: "Review and renew",
+  reviewAndRepair: "Review and repair",
+  reviewCsrs: "Review CSRs",
+  viewCause: "View cause",
+  renewEarly: "Renew early",
   reviewPlan: "Review plan",
   makingPlan: "Creating plan…",
   watch: "View progress",
@@ -180,8 +187,11 @@ export const en = {
     count === 0
       ? "No plans are awaiting approval"
       : `${counted(count, "plan")} ${count === 1 ? "is" : "are"} awaiting approval`,
-  plansLead: "These plans run only after approval. Clusters with automatic renewal need no approval.",
-  answered: "Previous plans",
+  plansLead:
+    "These plans run only after approval. An automatic renewal needs one only if its policy does not cover the plan.",
+  inProgress: "In progress",
+  upcoming: "Upcoming",
+  rejectedPlans: "Rejected",
   cluster: "Cluster",
   plan: "Plan",
   latestStart: "Latest start",
@@ -213,6 +223,11 @@ export const en = {
   pausedAnswer: (cluster: string) => `${cluster}: the rotation has reached its pause`,
   afterPause: "The old keys stay trusted until you finish the rotation on the cluster's page.",
   needsApprovals: (count: number) => `${count} different users must approve the same start time.`,
+  approvalCount: (count: number, required: number, names: readonly string[]) =>
+    `${count} of ${required} approvals (${names.join(", ")})`,
+  awaitsOthers: "You have approved this. Waiting for another user.",
+  approveResume: "Approve resuming",
+  rejectRequest: "Reject request",
   onlyAdminsApprove: "Only an admin can approve this plan.",
 
   approval: "Approval",
@@ -269,10 +284,12 @@ export const en = {
     stopped: (cluster: string, _: string, isOver: boolean) =>
       isOver ? `${cluster}: interrupted` : `${cluster}: interrupted; resume it or roll it back`,
     ended: (cluster: string) => `${cluster}: the run ended outside the daemon`,
+    cancelled: (cluster: string) => `${cluster}: cancelled; nothing was changed`,
     failed: (cluster: string) => `${cluster}: the run failed`,
   } satisfies Record<RunRow["state"], (cluster: string, place: string, isOver: boolean) => string>,
   nodeOf: (node: string, index: number, count: number) => ` on ${node}, ${index} of ${count}`,
-  startedBy: (at: string, by: string) => `started ${at} by ${by}`,
+  startedBy: (at: string, names: readonly string[]) => `started ${at} by ${names.join(" and ")}`,
+  stoppedBy: (by: string) => `stopped by ${by}`,
   took: (length: string) => `took ${length}`,
   since: (length: string) => `running for ${length}`,
   length: (seconds: number) =>
@@ -290,8 +307,10 @@ export const en = {
   undoTitle: "Roll back this run",
   undoText:
     "Perennial restores every changed file, Secret and database row from its backup, and restarts the processes that use them. The old certificates are restored even if they have expired.",
-  onlyAdmins:
-    "Only an admin can roll back from the dashboard. Anyone with access to the nodes can run the command.",
+  onlyAdmins: "Only an admin can roll back from the dashboard.",
+  needsAdmins: (count: number) => `${count} different admins must approve the rollback within a day.`,
+  acceptRisk: "I accept this risk",
+  requestRollback: "Request rollback",
   undoNow: "Confirm rollback",
   next: "Next steps",
   quorum: (healthy: number, members: number) => `etcd: ${healthy} of ${members} healthy.`,
@@ -314,7 +333,7 @@ export const en = {
   log: "Log",
 
   whatHappened: "History",
-  historyLead: "Runs, approvals, rejections, and changes made outside the daemon.",
+  historyLead: "Runs, approvals, rejections, refused requests, and changes made outside the daemon.",
   applyFilter: "Filter",
   exportHistory: "Export",
   noHistory: "No events yet.",

@@ -6,6 +6,7 @@ import type { Words } from "./en.ts";
 
 const statuses: Record<DisplayStatus, string> = {
   down: "不可用",
+  critical: "严重",
   due: "需要处理",
   running: "执行中",
   unreachable: "无法连接",
@@ -31,6 +32,7 @@ const runStates: Record<RunRow["state"], string> = {
   "rolled-back": "已回滚",
   stopped: "已中断",
   ended: "已在守护进程之外结束",
+  cancelled: "已取消",
   failed: "失败",
 };
 
@@ -39,6 +41,7 @@ export const zh: Words = {
   comma: "、",
   clause: "，",
   colon: "：",
+  and: "、",
   otherLanguage: "EN",
   toContent: "跳到内容",
   main: "主导航",
@@ -101,6 +104,10 @@ export const zh: Words = {
     old: "上次扫描的结果",
   },
   reviewAndRenew: "查看并续期",
+  reviewAndRepair: "查看并修复",
+  reviewCsrs: "查看 CSR",
+  viewCause: "查看原因",
+  renewEarly: "提前续期",
   reviewPlan: "查看计划",
   makingPlan: "正在生成计划…",
   watch: "查看进度",
@@ -169,8 +176,10 @@ export const zh: Words = {
   historyOf: "历史",
 
   plansWait: (count) => (count === 0 ? "没有待审批的计划" : `${count} 份计划待审批`),
-  plansLead: "这些计划经批准后才会执行。自动续期的集群无需审批。",
-  answered: "已处理",
+  plansLead: "这些计划经批准后才会执行。自动续期仅在计划超出续期策略时才需要审批。",
+  inProgress: "正在执行",
+  upcoming: "即将执行",
+  rejectedPlans: "已拒绝",
   cluster: "集群",
   plan: "计划",
   latestStart: "最晚开始",
@@ -202,6 +211,10 @@ export const zh: Words = {
   pausedAnswer: (cluster) => `${cluster}：轮换已到达暂停点`,
   afterPause: "在集群页面完成轮换之前，旧密钥仍受信任。",
   needsApprovals: (count) => `需要 ${count} 位不同的用户批准相同的开始时间。`,
+  approvalCount: (count, required, names) => `已批准 ${count}/${required}（${names.join("、")}）`,
+  awaitsOthers: "你已批准，正在等待其他用户。",
+  approveResume: "批准继续执行",
+  rejectRequest: "拒绝该请求",
   onlyAdminsApprove: "只有管理员可以批准该计划。",
 
   approval: "审批",
@@ -254,10 +267,12 @@ export const zh: Words = {
     stopped: (cluster, _, isOver) =>
       isOver ? `${cluster}：运行已中断` : `${cluster}：运行已中断，请继续或回滚`,
     ended: (cluster) => `${cluster}：该运行已在守护进程之外结束`,
+    cancelled: (cluster) => `${cluster}：已取消，未做任何更改`,
     failed: (cluster) => `${cluster}：运行失败`,
   },
   nodeOf: (node, index, count) => `，节点 ${node}（${index}/${count}）`,
-  startedBy: (at, by) => `${by} 于 ${at} 开始`,
+  startedBy: (at, names) => `${names.join("、")} 于 ${at} 开始`,
+  stoppedBy: (by) => `由 ${by} 停止`,
   took: (length) => `用时 ${length}`,
   since: (length) => `已进行 ${length}`,
   length: (seconds) =>
@@ -275,7 +290,10 @@ export const zh: Words = {
   undoTitle: "回滚本次运行",
   undoText:
     "Perennial 会从备份恢复所有已更改的文件、Secret 和数据库记录，并重启使用它们的进程。旧证书即使已过期，也会被恢复。",
-  onlyAdmins: "只有管理员可以在本页面回滚。有节点访问权限的用户可以执行该命令。",
+  onlyAdmins: "只有管理员可以在本页面回滚。",
+  needsAdmins: (count) => `需要 ${count} 位不同的管理员在一天之内批准回滚。`,
+  acceptRisk: "我接受此风险",
+  requestRollback: "申请回滚",
   undoNow: "确认回滚",
   next: "后续步骤",
   quorum: (healthy, members) =>
@@ -298,7 +316,7 @@ export const zh: Words = {
   log: "日志",
 
   whatHappened: "历史",
-  historyLead: "运行、审批，以及在守护进程之外所做的更改。",
+  historyLead: "运行、审批、被拒的请求，以及在守护进程之外所做的更改。",
   applyFilter: "筛选",
   exportHistory: "导出",
   noHistory: "还没有记录。",

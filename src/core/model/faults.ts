@@ -120,7 +120,7 @@ export type RequestConflict =
   | "nothing-due"
   /** The requested operation would change nothing. */
   | "nothing-to-do"
-  /** This user has approved the plan, which needs the approval of another one. */
+  /** This user has approved the change, which needs the approval of another one. */
   | "already-approved"
   /** The request does not accept the risk of an operation or of its rollback. */
   | "risk-not-accepted"
@@ -131,6 +131,9 @@ export type RequestConflict =
   | "run-over"
   /** The cluster has no interrupted run. */
   | "nothing-open"
+  /** No request to resume or roll back a run is awaiting approval. */
+  | "nothing-pending"
+  | "file-invalid"
   /** No failed run of the cluster pauses the automatic renewals. */
   | "nothing-paused"
   /** The cluster file has only a kubeconfig, so the daemon plans no renewal for it. */

@@ -33,6 +33,8 @@ export interface PlanRequest {
   readonly withinMs: number;
   /** The CAs that are renewed too. */
   readonly authorities: readonly string[];
+  /** Renews all leaf certificates, whether or not they are due. */
+  readonly isEarly?: true;
 }
 
 /** Starts and observes the runs on this machine. Runs are identified by the `key` of their order. */

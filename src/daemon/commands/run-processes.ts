@@ -6,7 +6,7 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import { AppError, errorMessage, isAppError } from "../../core/model/errors.ts";
 import { serveMessages } from "../../report/text/checks/cluster-status-text.ts";
-import { type RunOrder, findTraits } from "../model/run.ts";
+import { type RunOrder, findTraits, listApprovers } from "../model/run.ts";
 import { toStorableText } from "../store/sql.ts";
 import { readState, withWriteErrors } from "../store/state-file.ts";
 import { type Tool, toolEnvironment } from "./child-process.ts";
@@ -111,13 +111,17 @@ export function createRunProcesses({
 }
 
 function toRunArguments(order: RunOrder, planFile: string): readonly string[] {
-  const { what, plan, run, path, by, ticket, window, replaces, request } = order;
+  const { what, plan, run, path, ticket, window, replaces, request } = order;
   const common = ["-f", path, "-o", "json"];
   const timestamp = (at: number): string => new Date(at).toISOString().replace(/\.\d+Z$/, "Z");
   const within = window === null ? [] : ["--window", `${timestamp(window.fromAt)}/${timestamp(window.toAt)}`];
   const journal = run === null ? [] : [run];
   const takeover = replaces === undefined ? [] : ["--break-lock-of", `${replaces.host}:${replaces.pid}`];
-  const reason = ["--reason", serveMessages("en").reason(by), ...(ticket === "" ? [] : ["--ticket", ticket])];
+  const reason = [
+    "--reason",
+    serveMessages("en").reason(listApprovers(order)),
+    ...(ticket === "" ? [] : ["--ticket", ticket]),
+  ];
   const consent = findTraits(order)?.rollback === "trusts-old-keys" ? ["--trust-old-keys"] : [];
   switch (what) {
     case "apply":

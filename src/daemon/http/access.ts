@@ -2,9 +2,10 @@
 import { compare, getRounds } from "bcryptjs";
 import { parse as parseCookies } from "hono/utils/cookie";
 import type { FleetStore } from "../store/fleet-store.ts";
-import { findHighestRole, restrictBindings } from "./bindings.ts";
+import { storeRevocations } from "../store/revocations.ts";
+import { findHighestRole, restrictBindings, hasRoleFor } from "./bindings.ts";
 import { createCredentialStore } from "./credential-store.ts";
-import { type Identity, listBindings, type Principal, toFileIdentity } from "./identity.ts";
+import { type Identity, listBindings, type Principal, toFileIdentity, getOwnerKey } from "./identity.ts";
 import { assertLocalRequest } from "./loopback.ts";
 import { createRateLimiter } from "./rate-limit.ts";
 import { refusal } from "./refusal.ts";
@@ -102,10 +103,17 @@ export function createAccess({ config, store, localUser, now }: AccessOptions): 
         expiresAt: now() + sessionSeconds * 1_000,
         details: null,
       };
-      await database.write(async (sql) => {
+      await store.write(async (transaction) => {
+        const { sql } = transaction;
         // A login is the only time at which the daemon learns the current groups of an OIDC user.
-        if (identity.kind === "oidc")
+        if (identity.kind === "oidc") {
           for (const table of [sessions, tokens]) await table.updateIdentity(sql, identity);
+          await storeRevocations(
+            transaction,
+            ({ account }, role, labels) =>
+              account !== getOwnerKey(identity) || hasRoleFor(principal?.bindings ?? [], role, labels),
+          );
+        }
         if (principal !== null) await sessions.insert(sql, session);
       });
       if (principal === null) throw refusal("no-role", identity.name);

@@ -1,6 +1,7 @@
 // Identities, as they are stored with sessions and tokens. Their roles are looked up in the web config for every request.
+import type { RoleCheck } from "../policy/revocation.ts";
 import type { User } from "../views/documents.ts";
-import type { Binding } from "./bindings.ts";
+import { type Binding, hasRoleFor } from "./bindings.ts";
 import { hashSecret } from "./secrets.ts";
 import { hasAuthentication, type WebConfig, type WebUser } from "./web-config.ts";
 
@@ -46,6 +47,26 @@ export function listBindings(identity: Identity, config: WebConfig | null): read
         : [];
     }
   }
+}
+
+/** Checks approvers against the current web config. A new password does not revoke a user's approvals. */
+export function createRoleCheck(getConfig: () => WebConfig | null): RoleCheck {
+  return ({ account, groups }, role, labels) => {
+    const config = getConfig();
+    // Without users, everyone is an administrator.
+    if (config === null || !hasAuthentication(config)) return true;
+    const [kind, name = "", subject = ""] = JSON.parse(account) as readonly string[];
+    if (kind === "file")
+      return hasRoleFor(config.users.find((user) => user.name === name)?.bindings ?? [], role, labels);
+    if (kind !== "oidc") return false;
+    // Older releases did not store the groups.
+    if (groups === undefined) return config.oidc?.issuer === name;
+    return hasRoleFor(
+      listBindings({ kind, name: subject, issuer: name, subject, groups }, config),
+      role,
+      labels,
+    );
+  };
 }
 
 /** An authenticated client. `role` is its highest role for any cluster. */

@@ -11,11 +11,13 @@ import { AppError } from "../../core/model/errors.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import { machineClock, repeat } from "../clock.ts";
 import { errorFields, type Log } from "../log.ts";
+import type { RoleCheck } from "../policy/revocation.ts";
 import type { Service } from "../service.ts";
 import type { FleetStore } from "../store/fleet-store.ts";
 import { createAccess } from "./access.ts";
 import { type AppParts, createApp } from "./app.ts";
 import { startEvents } from "./events.ts";
+import { createRoleCheck } from "./identity.ts";
 import { readPage } from "./page.ts";
 import { identifyClient, parseProxySettings } from "./proxy.ts";
 import { assertProtected, watchWebSettings, type WebSettings } from "./web-settings.ts";
@@ -54,7 +56,7 @@ const refreshCredentialsMs = 2_000;
  * serve never writes to the database. Sessions and tokens are kept in the database of the service's store.
  */
 export async function startHttp<S extends Service & { readonly store: FleetStore }>(
-  startService: () => Promise<S>,
+  startService: (hasRole: RoleCheck) => Promise<S>,
   options: HttpOptions,
 ): Promise<RunningHttp & { readonly service: S }> {
   const { listen, webConfig, localUser, log } = options;
@@ -83,13 +85,9 @@ export async function startHttp<S extends Service & { readonly store: FleetStore
   }
   // Without a listener, a failure to accept a connection would end the process.
   server.on("error", (error) => log("error", "task-failed", { task: "accept", ...errorFields(error) }));
-  const starting = startService().then((service) => {
-    const access = createAccess({
-      config: () => settings()?.config ?? null,
-      store: service.store,
-      localUser,
-      now: Date.now,
-    });
+  const config = () => settings()?.config ?? null;
+  const starting = startService(createRoleCheck(config)).then((service) => {
+    const access = createAccess({ config, store: service.store, localUser, now: Date.now });
     const parts = { service, access, events: startEvents(service), page, proxy, settings, log };
     return { ...parts, handle: createListener(parts) };
   });

@@ -4,6 +4,7 @@ import { type Clock, sleep } from "../clock.ts";
 import type { Commands } from "../commands/commands.ts";
 import type { Log } from "../log.ts";
 import type { DaemonSettings } from "../model/settings.ts";
+import type { RoleCheck } from "../policy/revocation.ts";
 import type { FleetStore, FleetTransaction } from "../store/fleet-store.ts";
 import type { FileWatcher } from "./file-watcher.ts";
 
@@ -13,6 +14,7 @@ export interface JobContext {
   readonly commands: Commands;
   readonly clock: Clock;
   readonly settings: DaemonSettings;
+  readonly hasRole: RoleCheck;
   /** Returns a number from 0 to 1. */
   readonly random: () => number;
   readonly log: Log;

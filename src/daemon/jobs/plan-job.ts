@@ -15,12 +15,16 @@ export async function handlePlanJob(context: JobContext, id: string, signal: Abo
   const before = store.get(id);
   if (!before?.scan || !files.serves(before) || (before.planning.dueAt ?? Infinity) > clock.now()) return;
   const conflict = findNameConflict(before, store.list());
-  const request = buildPlanRequest(before.scan, before.file.policy, clock.now());
   const wasNeeded = needsPlan(
     before,
     assess(before, { now: clock.now(), settings: context.settings }),
     clock.now(),
   );
+  const isEarly = !wasNeeded && before.planning.isRequested && before.planning.isEarly === true;
+  const request = {
+    ...buildPlanRequest(before.scan, before.file.policy, clock.now()),
+    ...(isEarly && { isEarly }),
+  };
   const outcome: PlanOutcome =
     conflict === null
       ? await commands.plan(before.file, request, signal).catch(toRefusal)
@@ -29,7 +33,7 @@ export async function handlePlanJob(context: JobContext, id: string, signal: Abo
   await writeWithRetry(context, signal, async ({ get, put, sql, now }) => {
     const record = get(id);
     if (record === undefined) return;
-    const next = recordPlanOutcome(record, { before, outcome, now, wasNeeded });
+    const next = recordPlanOutcome(record, { before, outcome, now, wasNeeded, isEarly });
     if (next === record) return;
     await put(next);
     if ("summary" in outcome)

@@ -11,6 +11,7 @@ import { type ClusterRecord, findActiveRun, type RunRecord } from "../model/reco
 import { createRunId, type RunLine, findTraits } from "../model/run.ts";
 import { isStillWorking } from "../policy/journals.ts";
 import { findNameConflict } from "../policy/planning.ts";
+import { revokeApprovals } from "../policy/revocation.ts";
 import { findQueuedRun, recordLostRun } from "../policy/runs.ts";
 import { claimRun, runDueAt } from "../policy/start.ts";
 import { loadPlanDocument } from "../store/plans.ts";
@@ -65,7 +66,11 @@ async function startRun(
     if (before === undefined || !files.serves(before)) return null;
     const earlier = findQueuedRun(before)?.order.sameReplicaAs;
     if (earlier !== undefined && !commands.hasRun(earlier)) return null;
-    const next = claimRun(before, { clusters: list(), id: createRunId(now, random()) }, transaction);
+    const next = claimRun(
+      revokeApprovals(before, context.hasRole),
+      { clusters: list(), id: createRunId(now, random()) },
+      transaction,
+    );
     if (next === before) return null;
     const record = await put(next);
     const run = findActiveRun(record);

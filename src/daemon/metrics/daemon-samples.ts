@@ -5,7 +5,7 @@ import { shellQuote } from "../../report/shell.ts";
 import { isParsed } from "../model/cluster-file.ts";
 import { getPlanId } from "../model/plan-id.ts";
 import { type ClusterRecord, findOpenPlan } from "../model/records.ts";
-import { earliest } from "../policy/findings.ts";
+import { earliest, isExpiryWarning } from "../policy/findings.ts";
 import type { Reconciled } from "../policy/reconcile.ts";
 import { scanDueAt } from "../policy/scans.ts";
 import { listBlockingRuns } from "../policy/waves.ts";
@@ -20,7 +20,13 @@ export function listClusterSamples({ record, assessment }: Reconciled): Samples 
     runs: [run],
   } = record;
   const { id: cluster, labels, path } = file;
-  const { status, severity, scan } = assessment;
+  const { status, severity, scan, scheduledSlots } = assessment;
+  // During an expiry warning, `PerennialClusterNeedsAttention` is suppressed. Another problem must therefore keep that warning.
+  const hasOtherProblem = severity !== null && assessment.detail?.code !== "starts";
+  const isScheduled =
+    !hasOtherProblem &&
+    scheduledSlots.size > 0 &&
+    scan?.findings.filter(isExpiryWarning).every(({ slot }) => scheduledSlots.has(slot));
   const source = toSourceLabels(cluster);
   const isUp = scan !== null && scanning.failure === null && isParsed(file);
   // As in kube-state-metrics, characters that a label name cannot have become underscores.
@@ -46,6 +52,7 @@ export function listClusterSamples({ record, assessment }: Reconciled): Samples 
       "perennial_run_started_timestamp_seconds",
       run ? [[{ cluster, run: run.order.key }, inSeconds(run.order.startedAt)]] : [],
     ],
+    ["perennial_renewal_scheduled", isScheduled ? [[{ cluster }, 1]] : []],
     ["perennial_automatic_renewals_paused", listBlockingRuns(record).length > 0 ? [[{ cluster }, 1]] : []],
   ];
 }

@@ -13,7 +13,7 @@ export interface ClusterFile {
   readonly targetArgs: readonly string[];
   readonly labels: ClusterLabels;
   readonly policy: RenewalPolicy;
-  /** The number of different users who must approve a plan. The default is 1. */
+  /** The number of different users who must approve a change. The default is 1. */
   readonly requiredApprovals?: number;
   /** A hash of the fields that specify which cluster this is and how to reach it. Null if the file cannot be parsed. */
   readonly target: string | null;

@@ -2,11 +2,21 @@
 import type { ClusterLabels } from "../../core/model/cluster/labels.ts";
 import type { OperationRequest } from "../../core/model/plan/operation-request.ts";
 import type { ClusterStatusReason } from "../../report/catalog/serve/cluster-status.ts";
-import type { ClusterRow, ClusterStatus, RunRow } from "../views/documents.ts";
+import type { ClusterRow, ClusterStatus, RunRow, PendingChange } from "../views/documents.ts";
 import type { Localized, LocalizedText } from "./localized-text.ts";
 import type { NotifiedStatus, Urgency } from "./records.ts";
 
-export type UserRequest = "look" | "plan" | "stop" | "undo" | "resume" | "reopen" | "continue";
+export type UserRequest =
+  | "look"
+  | "plan"
+  | "stop"
+  | "undo"
+  | "resume"
+  | "reopen"
+  | "continue"
+  | "reject-follow-up";
+/** The requests whose refusal is recorded. */
+export type RefusedRequest = UserRequest | "approve" | "reject";
 
 /** The content of a history entry. Release 0.1 stored these kinds and fields, so they keep their spelling. */
 export type HistoryBody =
@@ -26,6 +36,9 @@ export type HistoryBody =
   | {
       readonly kind: "run";
       readonly by: string;
+      /** Set if there are several. The filter by user finds every field that is named `by`. */
+      readonly approvers?: readonly { readonly by: string }[];
+      readonly stoppedBy?: string;
       readonly title: LocalizedText;
       readonly state: RunRow["state"];
       readonly isIncomplete?: true;
@@ -37,6 +50,14 @@ export type HistoryBody =
       readonly what: UserRequest;
       readonly by: string;
       readonly operation?: OperationRequest;
+    }
+  /** The approvals of `by` no longer count, because the user has lost the required role. */
+  | { readonly kind: "revoked"; readonly by: string }
+  | {
+      readonly kind: "refused";
+      readonly what: RefusedRequest;
+      readonly by: string;
+      readonly reason: LocalizedText;
     }
   /** These entries have an empty cluster. `scope` is the token's role and selector. */
   | {
@@ -94,5 +115,11 @@ export type Notification = NotificationBase &
         readonly run: Localized<RunRow>;
         /** Absent after a success, and in older notifications. */
         readonly failure?: RunFailure;
+      }
+    | {
+        /** A user has approved a change that needs another approval. */
+        readonly kind: "approval";
+        readonly severity: "warning";
+        readonly change: Localized<PendingChange>;
       }
   );

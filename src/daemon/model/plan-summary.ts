@@ -36,6 +36,8 @@ export interface PlanSummary {
   readonly authorities: readonly string[];
   /** Certificates that expire within this time are renewed. Absent in older summaries. */
   readonly withinMs?: number;
+  /** Set if a user requested the renewal of all leaf certificates before they were due. */
+  readonly isEarly?: true;
   /** The names of the processes that are restarted. */
   readonly restarts: readonly string[];
   readonly steps: readonly { readonly phase: PhaseId; readonly text: Readonly<Record<Language, string>> }[];

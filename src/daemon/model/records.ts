@@ -3,7 +3,7 @@
 import type { CodedError } from "../../core/model/errors.ts";
 import type { OperationRequest } from "../../core/model/plan/operation-request.ts";
 import type { StoredError } from "../../core/model/run/encode-records.ts";
-import type { ClusterStatus, PlanState } from "../views/documents.ts";
+import type { ClusterStatus, PlanState, Role } from "../views/documents.ts";
 import type { ClusterFile } from "./cluster-file.ts";
 import type { LocalizedText } from "./localized-text.ts";
 import type { PlanSummary } from "./plan-summary.ts";
@@ -29,6 +29,10 @@ export interface ClusterRecord {
   /** The latest plan of each operation that users have requested, and of the daemon's own CSR approval, in any state. */
   readonly operationPlans: readonly PlanRecord[];
   readonly operationPlanning?: OperationPlanning;
+  /** The request to resume or roll back a run, while it lacks approvals. */
+  readonly followUp?: FollowUp | null;
+  /** The users whose approvals were last revoked, because they had lost their role. */
+  readonly revokedApprovers?: readonly string[];
   /** The latest runs, newest first. */
   readonly runs: readonly RunRecord[];
   /**
@@ -68,6 +72,8 @@ export interface PlanningState {
   /** When a plan has to be created; null if none is needed. */
   readonly dueAt: number | null;
   readonly isRequested: boolean;
+  /** True if the request also covers a cluster in which nothing is due. */
+  readonly isEarly?: boolean;
   readonly lastAttempt: {
     /** A hash of the scan for which the plan was attempted. */
     readonly basis: string;
@@ -109,6 +115,19 @@ export interface Approval extends Pick<Decision, "by" | "at" | "ticket"> {
   readonly account: string;
   /** `now`, or the start of a maintenance window. */
   readonly start: string;
+  /** The role that the change requires. Absent in older records. */
+  readonly role?: Role;
+  /** The groups that an OIDC user had at the time. Absent in older records. */
+  readonly groups?: readonly string[];
+}
+
+/** A request to resume or roll back a run. */
+export interface FollowUp {
+  readonly what: "resume" | "rollback";
+  readonly journalId: string;
+  /** The id of the run; null if it was started from the command line. */
+  readonly run: string | null;
+  readonly approvals: readonly Approval[];
 }
 
 /** An approval or a rejection of a plan. */
@@ -136,6 +155,8 @@ export type Hold =
 export interface RunRecord {
   readonly order: RunOrder;
   readonly isAutomatic: boolean;
+  /** The approvals that authorize the run. Absent for an automatic run, and in older records. */
+  readonly approvals?: readonly Approval[];
   /** `running` from the moment the run is queued until its process exits. */
   readonly state: RunState;
   /** The last time at which the replica that runs the process reported; null while the run is queued. */
@@ -145,6 +166,8 @@ export interface RunRecord {
   /** True if its replica stopped reporting, so that the output is incomplete. */
   readonly isLost: boolean;
   readonly isStopRequested: boolean;
+  /** The user who requested the stop. Absent in older records. */
+  readonly stoppedBy?: string;
   /** True if a user let the automatic renewals of other clusters continue after this run failed. */
   readonly isAcknowledged: boolean;
   /** For a successful run: true once a later scan has found no outage. */
@@ -215,6 +238,11 @@ export function isOpenPlan({ state }: PlanRecord): boolean {
 /** Checks for a CSR approval that the daemon has requested itself. */
 export function isUnattendedPlan({ summary }: PlanRecord): boolean {
   return summary.operation?.request.isUnattended === true;
+}
+
+/** Checks for the renewal of due certificates. Only such a plan follows the renewal policy, and is created again automatically. */
+export function isRegularRenewal({ summary }: PlanRecord): boolean {
+  return summary.operation === undefined && summary.isEarly !== true;
 }
 
 /** Returns the rejection in a plan. Earlier releases stored it only there. */

@@ -30,7 +30,10 @@ export interface RunOrder {
   readonly plan: string | null;
   /** For `resume` and `rollback`: the id of the journal, or null for the unfinished one. */
   readonly run: string | null;
+  /** The user who gave the last approval. */
   readonly by: string;
+  /** All approvers, if there are several. */
+  readonly approvers?: readonly string[];
   readonly ticket: string;
   /** The run changes nothing outside this window. */
   readonly window: TimeWindow | null;
@@ -41,6 +44,13 @@ export interface RunOrder {
   readonly request?: OperationRequest;
   /** Set if only the replica of this earlier run has the journal. */
   readonly sameReplicaAs?: string;
+}
+
+export function listApprovers({
+  by,
+  approvers = [by],
+}: Pick<RunOrder, "by" | "approvers">): readonly string[] {
+  return approvers;
 }
 
 export function findTraits({ request }: Pick<RunOrder, "request">): OperationTraits | undefined {
@@ -97,6 +107,14 @@ export function deriveRunState({ what }: Pick<RunOrder, "what">, lines: readonly
   if (!lines.some((line) => "gone" in line)) return "running";
   // Without a result, the run either never started or was killed.
   return findJournalId(lines) === null || lines.some((line) => "error" in line) ? "failed" : "stopped";
+}
+
+/** Checks whether a run that was asked to stop did so before it had changed anything. */
+export function hasStoppedUntouched({ what }: Pick<RunOrder, "what">, lines: readonly RunLine[]): boolean {
+  if (what !== "apply" || findCompletedJournalId(lines) !== undefined) return false;
+  if (lines.some((line) => "error" in line && line.error.code !== "interrupted")) return false;
+  const result = lines.findLast((line) => "result" in line)?.result;
+  return result === undefined ? findJournalId(lines) === null : result.outcome === "abandoned";
 }
 
 /** Returns the id that the command line uses for the latest run, or null if the run has not reported one. */

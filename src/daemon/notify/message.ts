@@ -19,7 +19,7 @@ export interface Message {
 
 /** The alert that a message fires or resolves. */
 export interface Alert {
-  readonly name: "PerennialCluster" | "PerennialRun" | "PerennialTest";
+  readonly name: "PerennialCluster" | "PerennialRun" | "PerennialApproval" | "PerennialTest";
   readonly severity: Severity;
   readonly startsAt: number;
   /** Null if the alert is firing. */

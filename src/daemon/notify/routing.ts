@@ -22,9 +22,11 @@ export interface Routed {
 }
 
 type RunNotification = Extract<Notification, { kind: "run" }>;
-type StatusNotification = Exclude<Notification, RunNotification>;
+type ApprovalNotification = Extract<Notification, { kind: "approval" }>;
+type StatusNotification = Exclude<Notification, RunNotification | ApprovalNotification>;
 
 export function route(receiver: Receiver, notification: Notification, open: OpenAlert | null): Routed {
+  if (notification.kind === "approval") return { messages: routeApproval(receiver, notification), open };
   return notification.kind === "run"
     ? { messages: routeRun(receiver, notification, open), open }
     : routeStatus(receiver, notification, open);
@@ -69,12 +71,37 @@ function routeRun(
   return listEventMessages(receiver, { ...content, alert });
 }
 
+function routeApproval(
+  receiver: Receiver,
+  { cluster, labels, at, row, severity, change }: ApprovalNotification,
+): readonly Message[] {
+  if (!acceptsSeverity(receiver, severity) || !matchesSelector(receiver.selector, labels)) return [];
+  const { kind, id, approvals } = change.en;
+  const names = approvals.given.map(({ by }) => by);
+  return listEventMessages(receiver, {
+    cluster,
+    status: row.en.status,
+    summary: localize((lang) => notificationMessages(lang).approvalNeeded(change[lang].title)),
+    detail: localize((lang) =>
+      notificationMessages(lang).approvals(approvals.count, approvals.required, names),
+    ),
+    command: null,
+    path: id === null ? toPath("clusters", cluster) : toPath(kind === "plan" ? "plans" : "runs", id),
+    alert: { name: "PerennialApproval", severity, startsAt: at, endsAt: null },
+  });
+}
+
+function toPath(view: "clusters" | "plans" | "runs", id: string): string {
+  return `/${view}/${encodeURIComponent(id)}`;
+}
+
 function toClusterAlert({ severity, startsAt }: OpenAlert, endsAt: number | null): Alert {
   return { name: "PerennialCluster", severity, startsAt, endsAt };
 }
 
 function describeStatus({ kind, cluster, row }: StatusNotification): Omit<Message, "alert"> {
-  const { status, command } = row.en;
+  const { status, command, action } = row.en;
+  const plan = command === null && action?.kind === "plan" ? action.plan : null;
   if (kind === "removed") {
     const summary = localize((lang) => notificationMessages(lang).removed);
     return { cluster, status, summary, detail: localize(() => ""), command: null, path: "/" };
@@ -85,7 +112,7 @@ function describeStatus({ kind, cluster, row }: StatusNotification): Omit<Messag
     summary: localize((lang) => row[lang].headline),
     detail: localize((lang) => row[lang].detail),
     command,
-    path: `/clusters/${encodeURIComponent(cluster)}`,
+    path: plan === null ? toPath("clusters", cluster) : toPath("plans", plan),
   };
 }
 
@@ -107,6 +134,6 @@ function describeRun({ cluster, row, run, severity, failure }: RunNotification):
       cause === null ? run[lang].title : notificationMessages(lang).withCause(run[lang].title, cause[lang]),
     ),
     command,
-    path: `/runs/${encodeURIComponent(id)}`,
+    path: toPath("runs", id),
   };
 }

@@ -2,22 +2,22 @@
 import type { RenewalPolicy } from "../../core/model/cluster/renewal-policy.ts";
 import { dayMs } from "../../core/model/duration.ts";
 import { kubeletWaitMs } from "../../core/model/pki/kubelet-csr.ts";
-import type { ClusterFile } from "../model/cluster-file.ts";
 import {
   type ClusterRecord,
   type Decision,
   type PlanRecord,
-  type Approval,
   isOpenPlan,
   isUnattendedPlan,
   mapPlans,
+  isRegularRenewal,
 } from "../model/records.ts";
+import { hasEnoughApprovals } from "./authorization.ts";
 import { countFailures, maxFailures, retryAt } from "./failures.ts";
 import { hasVerifiedOutage } from "./outage.ts";
 import { needsPlan } from "./planning.ts";
 import { findNextWindow, isAllowedByPolicy } from "./renewal.ts";
 import type { Assessment } from "./status.ts";
-import { listWindows, type TimeWindow } from "./windows.ts";
+import { listWindows } from "./windows.ts";
 
 /** The user name under which the daemon acts. */
 export const daemonUser = "perennial";
@@ -25,13 +25,8 @@ export const daemonUser = "perennial";
 export const startNowMs = 15 * 60_000;
 
 const maxRejectionMs = 7 * dayMs;
-/** Unlike a renewal plan, the plan of an operation is not created again when the cluster changes. */
+/** Unlike a regular renewal plan, the plan of an operation or an early renewal is not created again when the cluster changes. */
 const maxOperationPlanMs = 30 * dayMs;
-
-/** Returns the maintenance windows that a user can approve a plan for. */
-export function listOfferedWindows({ windows }: RenewalPolicy, now: number): readonly TimeWindow[] {
-  return listWindows(windows, now).slice(0, 3);
-}
 
 /** Returns the end of a rejection: after a week, or halfway to the expiry if that is earlier. After the expiry it lasts a day. */
 export function rejectionEnd({ summary: { endsAt } }: Pick<PlanRecord, "summary">, at: number): number {
@@ -53,23 +48,6 @@ export function isInVerifiedOutage({ scan, file, scanning }: ClusterRecord): boo
 /** The fields of a plan that has neither an approval nor a rejection. */
 export const undecided = { state: "waiting", decision: null, approvals: [], hold: null } as const;
 
-export function countRequiredApprovals({
-  requiredApprovals = 1,
-}: Pick<ClusterFile, "requiredApprovals">): number {
-  return requiredApprovals;
-}
-
-/** Returns the approvals of a plan that still count towards the required number. One for a window counts until that has ended. */
-export function listValidApprovals(
-  { approvals = [] }: PlanRecord,
-  windows: readonly TimeWindow[],
-  now: number,
-): readonly Approval[] {
-  return approvals.filter(({ start, at }) =>
-    start === "now" ? now < at + dayMs : windows.some(({ fromAt }) => String(fromAt) === start),
-  );
-}
-
 /** Approves, reschedules, reopens or discards the cluster's open plans, so that they agree with the file, the scan and the time. */
 export function reviewPlans(current: ClusterRecord, assessment: Assessment, now: number): ClusterRecord {
   const rejection = now < (current.rejection?.untilAt ?? 0) ? current.rejection : null;
@@ -88,7 +66,7 @@ function reviewPlan(
 ): PlanRecord {
   const { file, rejection } = record;
   const { decision, summary } = plan;
-  const isRenewal = summary.operation === undefined;
+  const isRenewal = isRegularRenewal(plan);
   const isOld = !isRenewal && now >= summary.madeAt + maxOperationPlanMs;
   if (record.isRemoved || plan.target !== file.target || isOld)
     return { ...plan, state: "stale", hold: null };
@@ -97,8 +75,7 @@ function reviewPlan(
       ? plan
       : { ...plan, ...undecided, state: "rejected", decision: rejection };
   if (decision !== null && !decision.isAutomatic) {
-    const hasApprovers =
-      plan.state === "rejected" || (plan.approvals?.length ?? 1) >= countRequiredApprovals(file);
+    const hasApprovers = plan.state === "rejected" || hasEnoughApprovals(file, plan.approvals);
     if (hasApprovers && isStillValid(decision, file.policy, now)) return plan;
     return reviewPlan({ ...plan, ...undecided }, record, { assessment, now });
   }

@@ -20,7 +20,11 @@ const safetyCodes: ReadonlySet<string> = new Set(["gate-refused", "endpoint-not-
 /** Returns the renewals that failed or were interrupted since the last successful one, newest first. */
 export function listFailedRuns({ runs }: Pick<ClusterRecord, "runs">): readonly RunRecord[] {
   const renewals = runs.filter(
-    ({ order, state }) => order.request === undefined && order.what !== "rollback" && state !== "running",
+    ({ order, state }) =>
+      order.request === undefined &&
+      order.what !== "rollback" &&
+      state !== "running" &&
+      state !== "cancelled",
   );
   const success = renewals.findIndex(({ state, inferredState }) => (inferredState ?? state) === "succeeded");
   return (success < 0 ? renewals : renewals.slice(0, success)).filter(hasStarted);

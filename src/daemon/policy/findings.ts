@@ -61,6 +61,15 @@ export function keepUnreachableNodes(scan: ScanResult, previous: ScanResult | nu
   };
 }
 
+export function isExpiryWarning({ code, severity }: AnyFinding): boolean {
+  return expiringCodes.has(code) && severity === "warning";
+}
+
+/** Checks whether a finding only warns of an expiry that a scheduled renewal prevents. */
+export function isScheduledExpiry(finding: AnyFinding, scheduledSlots: ReadonlySet<string | null>): boolean {
+  return isExpiryWarning(finding) && scheduledSlots.has(finding.slot);
+}
+
 export function listUnreachableNodes(scan: ScanResult): readonly string[] {
   return listFindings(scan, "node-unreachable").map(({ node }) => node);
 }

@@ -7,9 +7,11 @@ import {
   mapPlans,
   type RunRecord,
   updateLatestRun,
+  isUnattendedPlan,
 } from "../model/records.ts";
 import { findTraits } from "../model/run.ts";
 import type { ScanResult } from "../model/scan-result.ts";
+import { undecided } from "./approval.ts";
 import { listFindings } from "./findings.ts";
 
 /** How long a locked run may write nothing to its journal before it counts as interrupted. A resumed run takes its lock. */
@@ -88,6 +90,12 @@ function toResult({ order, isLost }: RunRecord, { state, reaches }: Journal): Pa
 export function closePlanOfRun(record: ClusterRecord): ClusterRecord {
   const [run] = record.runs;
   if (run === undefined) return record;
+  if (run.state === "cancelled")
+    return mapPlans(record, (plan) => {
+      if (plan.run !== run.order.key) return plan;
+      // The policy would approve the daemon's own CSR plan again immediately.
+      return isUnattendedPlan(plan) ? { ...plan, state: "stale" } : { ...plan, ...undecided, run: null };
+    });
   const failure = run.progress.errorCodes.some((code) => outdatedPlanCodes.has(code)) ? "stale" : "failed";
   const state = run.state === "succeeded" ? "done" : failure;
   return mapPlans(record, (plan) =>

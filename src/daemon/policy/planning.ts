@@ -36,6 +36,7 @@ interface PlanAttempt {
   readonly before: ClusterRecord;
   /** False if the plan was created only because a user requested it. */
   readonly wasNeeded: boolean;
+  readonly isEarly?: boolean;
   readonly outcome: PlanOutcome;
   readonly now: number;
 }
@@ -62,7 +63,7 @@ export function withdrawUnneededPlan(
 
 export function recordPlanOutcome(
   record: ClusterRecord,
-  { before, outcome, now, wasNeeded }: PlanAttempt,
+  { before, outcome, now, wasNeeded, isEarly }: PlanAttempt,
 ): ClusterRecord {
   const { file } = record;
   // The plan is useless if the file changed or a run started while it was being created.
@@ -78,8 +79,8 @@ export function recordPlanOutcome(
   if ("refused" in outcome) return attempted;
   if ("nothing" in outcome)
     return open === null ? attempted : { ...attempted, plan: { ...open, state: "stale", hold: null } };
-  const { summary } = outcome;
-  if (open?.summary.digest === summary.digest) {
+  const summary = { ...outcome.summary, ...(isEarly && { isEarly }) };
+  if (open?.summary.digest === summary.digest && open.summary.isEarly === summary.isEarly) {
     // The decision still applies. Only the preview of the API changes is not covered by the digest.
     const { api } = summary;
     const kept = wasNeeded ? open : { ...open, wasNeeded };

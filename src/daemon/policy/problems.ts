@@ -3,13 +3,16 @@ import type { AnyFinding, FindingCode } from "../../core/model/checks/finding.ts
 import { distinct } from "../../core/model/distinct.ts";
 import { dayMs } from "../../core/model/duration.ts";
 import { findRemedies } from "../../core/plan/copies/remedies.ts";
-import type { ClusterStatusDetail, ClusterStatusReason } from "../../report/catalog/serve/cluster-status.ts";
+import type {
+  ClusterStatusDetail,
+  ClusterStatusReason,
+  ExpiringCertificates,
+} from "../../report/catalog/serve/cluster-status.ts";
 import { replacesCertificate } from "../model/plan-summary.ts";
 import { type ClusterRecord, findOpenPlan } from "../model/records.ts";
 import type { ScannedCertificate, ScanResult } from "../model/scan-result.ts";
 import {
   type DatedCertificate,
-  hasSingleApiServer,
   isReadableAuthority,
   isRenewable,
   listFindings,
@@ -88,13 +91,11 @@ export function findExpiring(
   const due = sortByExpiry(scan.certificates.filter((one) => isDue(one, policy, now)));
   const leaves = due.filter(isRenewable);
   const isAutomatic = isAutomaticWorking && policy.leaves === "alone";
-  if (leaves.length > 0 && !isAutomatic) {
-    const nodes = new Set(scan.certificates.filter(isRenewable).map(({ node }) => node));
+  if (leaves.length > 0 && !isAutomatic)
     return {
       reason: { code: "ends", ...describeDates(sortByExpiry([...leaves, ...listUnrotated(scan)])) },
-      detail: { code: nodes.size > 1 && !hasSingleApiServer(scan) ? "rolling" : "outage" },
+      detail: null,
     };
-  }
   const authority = due.find(
     (one) => isReadableAuthority(one) && !(isAutomaticWorking && policy.authorities.includes(one.name)),
   );
@@ -151,10 +152,16 @@ function canRenewAny({ certificates }: ScanResult): boolean {
   return certificates.some(({ management }) => management === "renew");
 }
 
-/** Returns the count and the first expiry date. `hasLater` is set if that date does not apply to all certificates. */
-function describeDates(sorted: readonly DatedCertificate[]): { count: number; at: number; hasLater?: true } {
+/** Counts copies separately, as a plan does. */
+function describeDates(sorted: readonly DatedCertificate[]): ExpiringCertificates {
   const [at, lastAt] = [sorted[0]?.notAfter ?? 0, sorted.at(-1)?.notAfter ?? 0];
-  return { count: sorted.length, at, ...(lastAt - at >= dayMs && { hasLater: true }) };
+  const count = sorted.filter(({ management }) => management !== "copy").length || sorted.length;
+  return {
+    count,
+    ...(count < sorted.length && { copies: sorted.length - count }),
+    at,
+    ...(lastAt - at >= dayMs && { hasLater: true }),
+  };
 }
 
 /** Returns names such as `m1 etcd`, without duplicates. */

@@ -2,8 +2,10 @@
 import { type ClusterRecord, type NotifiedStatus, isOpenPlan, listPlans } from "../model/records.ts";
 import type { TransitionContext } from "../model/settings.ts";
 import { decisionEnd, reviewPlans } from "./approval.ts";
+import { approvalLifetimeMs } from "./authorization.ts";
 import { retryAt } from "./failures.ts";
 import { earliest } from "./findings.ts";
+import { reviewFollowUp } from "./follow-ups.ts";
 import { planningDueAt } from "./planning.ts";
 import { findQueuedRun, queuedRunEnd, unqueueRun } from "./runs.ts";
 import { type Assessment, assess } from "./status.ts";
@@ -25,7 +27,9 @@ export function reconcile(changed: ClusterRecord, context: TransitionContext): R
   // After a pause of the daemon every scan is stale. Notify only if the next scan does not arrive either.
   const notifyAt = status.value === "stale" ? status.since + settings.scanIntervalMs : now;
   const run = findQueuedRun(record);
+  const followUp = reviewFollowUp(record, now);
   const times = [
+    ...(followUp?.approvals ?? []).map(({ at }) => at + approvalLifetimeMs),
     assessment.changesAt,
     notifyAt,
     retryAt(record),
@@ -39,6 +43,7 @@ export function reconcile(changed: ClusterRecord, context: TransitionContext): R
     record: {
       ...record,
       status,
+      followUp,
       planning: { ...record.planning, dueAt: planningDueAt(record, assessment, now) },
       notified: notifyAt <= now ? chooseNotified(record, assessment) : record.notified,
       reviewAt: record.isRemoved ? null : earliest(times.filter((at) => at !== null && at > now)),

@@ -103,8 +103,10 @@ export function buildPlanRequest(scan: ScanResult, policy: RenewalPolicy, now: n
 export function toPlanArguments({
   withinMs = defaultWithinMs,
   authorities,
-}: Pick<PlanSummary, "withinMs" | "authorities">): readonly string[] {
+  isEarly,
+}: Pick<PlanSummary, "withinMs" | "authorities" | "isEarly">): readonly string[] {
   return [
+    ...(isEarly ? ["--all"] : []),
     ...(withinMs === defaultWithinMs ? [] : ["--within", `${Math.ceil(withinMs / dayMs)}d`]),
     ...authorities.flatMap((name) => ["--ca", name]),
   ];

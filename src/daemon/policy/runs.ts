@@ -14,6 +14,7 @@ import {
   listPlans,
   mapPlans,
   updateLatestRun,
+  type Approval,
 } from "../model/records.ts";
 import {
   deriveRunState,
@@ -24,6 +25,7 @@ import {
   findCompletedJournalId,
   findDependants,
   findTraits,
+  hasStoppedUntouched,
 } from "../model/run.ts";
 import { daemonUser, startNowMs, undecided } from "./approval.ts";
 import { countFailures, maxFailures } from "./failures.ts";
@@ -80,6 +82,12 @@ function createOrder({ file }: ClusterRecord, by: string, { id, now }: NewRun) {
   return { key: id, cluster: file.id, path: file.path, by, ticket: "", window: null, startedAt: now };
 }
 
+function withApprovals(run: RunRecord, approvals: readonly Approval[] | undefined): RunRecord {
+  if (approvals === undefined || run.isAutomatic) return run;
+  const approvers = approvals.map(({ by }) => by);
+  return { ...run, approvals, order: { ...run.order, ...(approvers.length > 1 && { approvers }) } };
+}
+
 /** Adds a run, and marks the plan that it executes as running. */
 function addRun(record: ClusterRecord, run: RunRecord): ClusterRecord {
   const { runs, planning } = record;
@@ -92,6 +100,8 @@ function addRun(record: ClusterRecord, run: RunRecord): ClusterRecord {
     ...record,
     runs: [run, ...runs.filter((one) => one !== dropped)].slice(0, maxRuns),
     planning: { ...planning, isRequested: false },
+    // The approvers of a pending request have not seen this run.
+    ...(!run.order.request?.isUnattended && { followUp: null }),
   };
   return mapPlans(added, (plan) =>
     bareDigest(plan.summary.digest) === run.order.plan
@@ -126,7 +136,10 @@ export function queueApply(record: ClusterRecord, digest: string, run: NewRun): 
     window: untilAt === null || startAt === null ? null : { fromAt: startAt, toAt: untilAt },
     ...(plan.summary.operation && { request: plan.summary.operation.request }),
   };
-  return addRun(record, createRun(order, toRunScope(plan.summary), isAutomatic));
+  return addRun(
+    record,
+    withApprovals(createRun(order, toRunScope(plan.summary), isAutomatic), plan.approvals),
+  );
 }
 
 /** Returns the fields that a run takes from the run that it resumes or rolls back. */
@@ -148,8 +161,11 @@ export function queueResume(
     journalId,
     by,
     window,
+    approvals,
     ...run
-  }: NewRun & Pick<RunOrder, "window"> & { readonly journalId: string; readonly by: string | null },
+  }: NewRun &
+    Pick<RunOrder, "window"> &
+    Pick<RunRecord, "approvals"> & { readonly journalId: string; readonly by: string | null },
 ): ClusterRecord {
   const before = record.runs.find(
     ({ state, progress }) => state === "stopped" && progress.journalId === journalId,
@@ -162,12 +178,17 @@ export function queueResume(
     window,
     ...(before && continueOrder(record, before)),
   };
-  return addRun(record, createRun(order, before?.scope ?? null, by === null));
+  return addRun(record, withApprovals(createRun(order, before?.scope ?? null, by === null), approvals));
 }
 
 export function queueRollback(
   record: ClusterRecord,
-  { of, by, ...run }: NewRun & { readonly of: RunRecord; readonly by: string },
+  {
+    of,
+    by,
+    approvals,
+    ...run
+  }: NewRun & Pick<RunRecord, "approvals"> & { readonly of: RunRecord; readonly by: string },
 ): ClusterRecord {
   const order: RunOrder = {
     ...createOrder(record, by, run),
@@ -176,7 +197,7 @@ export function queueRollback(
     run: findJournalToUndo(of),
     ...continueOrder(record, of),
   };
-  return addRun(record, createRun(order, null, false));
+  return addRun(record, withApprovals(createRun(order, null, false), approvals));
 }
 
 /** Returns the journal that `afterCrash: resume` resumes, or null. It applies only to renewals that no user stopped. */
@@ -240,10 +261,9 @@ export function recordOutput(record: ClusterRecord, { lines, nodesDone, now }: R
       isLost: exit === undefined,
     });
   if (exit === undefined) return updateLatestRun(record, { ...alive, state: "running", endedAt: null });
-  return endRun(
-    updateLatestRun(record, { ...alive, state: deriveRunState(run.order, lines), endedAt: exit.at }),
-    now,
-  );
+  const isCancelled = run.isStopRequested && hasStoppedUntouched(run.order, lines);
+  const state = isCancelled ? "cancelled" : deriveRunState(run.order, lines);
+  return endRun(updateLatestRun(record, { ...alive, state, endedAt: exit.at }), now);
 }
 
 export function summarizeOutput(lines: readonly RunLine[], nodesDone: number): RunProgress {

@@ -2,6 +2,7 @@
 import { type ClusterRecord, findActiveRun, updateLatestRun } from "../model/records.ts";
 import type { TransitionContext } from "../model/settings.ts";
 import { isInVerifiedOutage, startNowMs } from "./approval.ts";
+import { isFollowUpAuthorized } from "./authorization.ts";
 import { earliest } from "./findings.ts";
 import { reconcile } from "./reconcile.ts";
 import { findNextWindow } from "./renewal.ts";
@@ -50,7 +51,10 @@ export function claimRun(
   const queued = findQueuedRun(current);
   if (queued === null && findActiveRun(current) !== null) return current;
   if (queued?.isStopRequested) return unqueueRun(current);
-  if (queued !== null && queued.order.what !== "apply") return claim(current);
+  if (queued !== null && queued.order.what !== "apply") {
+    const request = { ...queued, what: queued.order.what, journalId: queued.order.run ?? "" };
+    return isFollowUpAuthorized(current, request, now) ? claim(current) : unqueueRun(current);
+  }
   const journalId = findCrashedJournal(current);
   if (journalId !== null) {
     const window = findResumeWindow(current, now);

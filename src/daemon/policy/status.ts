@@ -14,6 +14,7 @@ import {
 import type { ScanResult } from "../model/scan-result.ts";
 import type { DaemonSettings, TransitionContext } from "../model/settings.ts";
 import type { ClusterAction, ClusterStatus } from "../views/documents.ts";
+import { findApiImpact } from "./api-impact.ts";
 import { countFailures, maxFailures, findLatestRenewal, retryAt } from "./failures.ts";
 import {
   advanceScan,
@@ -28,8 +29,9 @@ import {
   listUnreachableNodes,
   sortByExpiry,
   hashScan,
+  isScheduledExpiry,
 } from "./findings.ts";
-import { countInClusterProblems, findFirstInClusterExpiry } from "./in-cluster.ts";
+import { countInClusterProblems, findFirstInClusterExpiry, findFailingRequests } from "./in-cluster.ts";
 import { findExpired, findExpiring, findOtherProblem, findOutage, type Problem } from "./problems.ts";
 import {
   buildPlanRequest,
@@ -41,6 +43,12 @@ import {
   toPlanArguments,
   hasAutomaticRenewal,
 } from "./renewal.ts";
+import {
+  findLateWindow,
+  findRecentCancellation,
+  isAutomaticRenewalStuck,
+  listScheduledSlots,
+} from "./timeliness.ts";
 
 export interface Assessment {
   readonly status: ClusterStatus;
@@ -55,11 +63,13 @@ export interface Assessment {
   readonly wasPlanEmpty?: true;
   /** The last scan, with the findings as of the time of this assessment. */
   readonly scan: ScanResult | null;
+  /** The slots of the expiring certificates that will be renewed in time. */
+  readonly scheduledSlots: ReadonlySet<string | null>;
   /** The first time at which the assessment may change without an event; null if there is none. */
   readonly changesAt: number | null;
 }
 
-type Verdict = Omit<Assessment, "scan" | "changesAt">;
+type Verdict = Omit<Assessment, "scan" | "scheduledSlots" | "changesAt">;
 type NextStep = Pick<Verdict, "command" | "action" | "wasPlanEmpty">;
 
 const scanAgain: NextStep = { command: "verify", action: { kind: "look" } };
@@ -77,7 +87,11 @@ export function assess(record: ClusterRecord, context: TransitionContext): Asses
   // The control plane decides the status and the action, but must not hide a webhook that rejects requests.
   const isRaised = verdict.severity !== null && countInClusterProblems(scan, ["critical"]) > 0;
   const severity = isRaised ? "critical" : verdict.severity;
-  return { ...verdict, severity, scan, changesAt: findNextChange(record, context) };
+  const isScanCurrent = scan !== null && context.now < staleAt(scan, context.settings);
+  const scheduledSlots = isScanCurrent ? listScheduledSlots(record, scan, context.now) : new Set<string>();
+  const detail =
+    verdict.detail ?? (scan && verdict.status === "healthy" ? describeWarnings(scan, scheduledSlots) : null);
+  return { ...verdict, severity, detail, scan, scheduledSlots, changesAt: findNextChange(record, context) };
 }
 
 function decide(record: ClusterRecord, scan: ScanResult | null, context: TransitionContext): Verdict {
@@ -189,30 +203,23 @@ function describeProblem(record: ClusterRecord, scan: ScanResult, now: number): 
   const expiring = findExpiring(scan, record, { now, isAutomaticWorking });
   if (expiring !== null && lateWindow !== null)
     return { ...toVerdict("due", expiring), detail: { code: "window-too-late", at: lateWindow } };
-  const problem = expiring ?? findOtherProblem(scan);
+  if (expiring !== null)
+    return toVerdict("due", { ...expiring, detail: describeApiImpact(record, scan, now) });
+  const problem = findOtherProblem(scan);
   return problem && toVerdict("due", problem);
 }
 
-/** Returns the start of the next maintenance window if a certificate expires before it, and no user approved an earlier run. */
-function findLateWindow(record: ClusterRecord, scan: ScanResult, now: number): number | null {
-  const { policy } = record.file;
-  const [first] = sortByExpiry(listAutomaticallyDue(scan, policy, now));
-  if (first === undefined || findOpenPlan(record)?.decision?.isAutomatic === false) return null;
-  const startAt = renewalAt(first, policy, now);
-  return startAt !== null && startAt >= first.notAfter ? startAt : null;
+function describeApiImpact(record: ClusterRecord, scan: ScanResult, now: number): ClusterStatusDetail | null {
+  const plan = findOpenPlan(record);
+  return plan && { code: findApiImpact(plan, { now, scan }) === "apiStays" ? "rolling" : "outage" };
 }
 
-/** Checks whether certificates that the policy renews automatically need a user after all. */
-function isAutomaticRenewalStuck(record: ClusterRecord, scan: ScanResult, now: number): boolean {
-  const { policy } = record.file;
-  const plan = findOpenPlan(record);
-  if (countFailures(record) > 0) return true;
-  if (plan === null && record.planning.lastAttempt?.failure) return true;
-  if (plan !== null && (plan.state !== "approved" || plan.hold?.kind === "failure")) return true;
-  // Waiting for a maintenance window is normal. Waiting for anything else becomes a problem after a while.
-  if (plan !== null && plan.hold === null && (plan.decision?.startAt ?? 0) > now) return false;
-  if (plan === null && record.planning.lastAttempt === null) return false;
-  return listAutomaticallyDue(scan, policy, now).some((one) => (overdueAt(one, policy) ?? Infinity) <= now);
+function describeCancellation(record: ClusterRecord, now: number): ClusterStatusDetail | null {
+  const cancellation = findRecentCancellation(record, now);
+  if (cancellation === null) return null;
+  const { scan, file } = record;
+  const isRetried = scan !== null && listAutomaticallyDue(scan, file.policy, now).length > 0;
+  return { code: "cancelled", by: cancellation.by, retryAt: isRetried ? cancellation.until : null };
 }
 
 /** Describes the state of the plan that would resolve a problem. */
@@ -225,6 +232,8 @@ function describePlanning(record: ClusterRecord, now: number): ClusterStatusDeta
   const failure = record.planning.lastAttempt?.failure;
   if (plan === null && failure) return { code: "no-plan", text: failure.reason };
   const failures = countFailures(record);
+  if (failures === 0 && findRecentCancellation(record, now) !== null)
+    return describeCancellation(record, now);
   if (!hasAutomaticRenewal(record.file.policy))
     return failures === 0 ? null : { code: "run-failed", failures };
   const [latest, until] = [findLatestRenewal(record)?.order, retryAt(record) ?? 0];
@@ -291,30 +300,38 @@ function describeRequiredGap(scan: ScanResult, area: CoverageGap["area"]): Verdi
   return { status: "unreachable", severity: "warning", reason, detail: null, ...scanAgain };
 }
 
-/** Describes problems inside the cluster. The action is never a plan: the row shows the command that the operator can run. */
+/** Describes problems inside the cluster. The action is never a renewal plan: the row offers an operation instead. */
 function describeInCluster(record: ClusterRecord, scan: ScanResult): Verdict | null {
   const count = countInClusterProblems(scan, ["critical", "warning"]);
   if (count === 0) return null;
   const hold = findOpenPlan(record)?.hold;
+  const effect = findFailingRequests(scan);
   return {
     status: "due",
     severity: "warning",
-    reason: { code: "in-cluster", count },
+    reason: { code: "in-cluster", count, ...(effect && { effect }) },
     detail: hold ? { code: "held", hold } : null,
     ...scanAgain,
   };
 }
 
-function describeWarnings(scan: ScanResult): ClusterStatusDetail | null {
+function describeWarnings(
+  scan: ScanResult,
+  scheduledSlots: Assessment["scheduledSlots"],
+): ClusterStatusDetail | null {
   if (listFindings(scan, "rotation-open").length > 0) return { code: "rotation-open" };
-  const count = scan.findings.filter((one) => one.severity === "warning" && !isCoverageGap(one)).length;
+  const count = scan.findings.filter(
+    (one) => one.severity === "warning" && !isCoverageGap(one) && !isScheduledExpiry(one, scheduledSlots),
+  ).length;
   return count > 0 ? { code: "warnings", count } : null;
 }
 
 function describeHealthy(record: ClusterRecord, scan: ScanResult, now: number): Verdict {
   const { policy } = record.file;
   const hold = findOpenPlan(record)?.hold;
-  const detail: ClusterStatusDetail | null = hold ? { code: "held", hold } : describeWarnings(scan);
+  const detail: ClusterStatusDetail | null = hold
+    ? { code: "held", hold }
+    : describeCancellation(record, now);
   const base = { status: "healthy", severity: null, detail, command: null, action: null } as const;
   const coverage = listScanGaps(scan).length > 0 && ({ isPartial: true } as const);
   const leaves = scan.certificates.filter(isRenewable);
@@ -344,6 +361,7 @@ function findNextChange(record: ClusterRecord, { now, settings }: TransitionCont
     staleAt(scan, settings),
     endedAt === null ? null : endedAt + verificationMs,
     findOpenPlan(record)?.decision?.startAt ?? null,
+    retryAt(record),
     ...scan.certificates.flatMap((one) => [
       one.notAfter,
       dueAt(one, file.policy),

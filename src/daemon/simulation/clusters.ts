@@ -1,7 +1,6 @@
 // Simulates a fleet for `perennial serve --simulate`, tests and benchmarks. The same seed gives the same clusters.
 import { setTimeout as sleep } from "node:timers/promises";
 import { defaultRenewalPolicy } from "../../core/model/cluster/renewal-policy.ts";
-import { dayMs } from "../../core/model/duration.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
 import type { Clock } from "../clock.ts";
@@ -55,15 +54,11 @@ export function simulate({ count, seed, clock, scanMs, stepMs }: SimulationOptio
         stepMs,
         scan: (id) => simulateScan(get(id), clock.now()),
         setInterruptedRun: (id, interruptedRun) => update(id, { interruptedRun }),
-        renew: (id, { authorities }) => {
-          const days = (clock.now() - start) / dayMs;
-          update(id, {
-            renewals: get(id).cluster.renewals + 1,
-            leafDays: days + 365,
-            problem: null,
-            ...(authorities.length > 0 && { authorityDays: days + 3650 }),
-          });
-        },
+        renew: (id, renewal) => update(id, { renewals: [...get(id).cluster.renewals, renewal] }),
+        rollBack: (id, run) =>
+          update(id, { renewals: get(id).cluster.renewals.filter(({ journalId }) => journalId !== run) }),
+        preview: (id, renewal) =>
+          simulateScan({ ...get(id), cluster: { ...get(id).cluster, renewals: [renewal] } }, clock.now()),
       }),
     },
   };

@@ -1,6 +1,13 @@
 // Describes the simulated clusters: one example of each status, and generated ones after those.
 import { createHash } from "node:crypto";
 
+export interface SimulatedRenewal {
+  readonly journalId: string;
+  /** When the certificates were issued. */
+  readonly at: number;
+  readonly names: readonly string[];
+}
+
 export interface SimulatedCluster {
   readonly id: string;
   readonly profile: string;
@@ -12,7 +19,8 @@ export interface SimulatedCluster {
   readonly authorityDays: number;
   readonly isAutomatic: boolean;
   readonly problem: "not-restarted" | "unreachable" | null;
-  readonly renewals: number;
+  /** The runs that have completed and were not rolled back, oldest first. */
+  readonly renewals: readonly SimulatedRenewal[];
   /** The journal id of the interrupted run, if there is one. */
   readonly interruptedRun: string | null;
 }
@@ -23,7 +31,7 @@ const defaults = {
   workers: 0,
   isAutomatic: false,
   problem: null,
-  renewals: 0,
+  renewals: [],
   interruptedRun: null,
 } as const;
 const automatic = { ...defaults, isAutomatic: true };
@@ -33,7 +41,8 @@ export const examples: readonly SimulatedCluster[] = [
   { ...defaults, id: "tos-sh", profile: "tos", controlPlaneNodes: 1, leafDays: -3.4, authorityDays: 3280 },
   { ...automatic, id: "shop-prod", leafDays: 358, authorityDays: 2300, problem: "not-restarted" },
   { ...defaults, id: "tke-global", profile: "tkestack", leafDays: 18.2, authorityDays: 1940 },
-  { ...automatic, id: "tdh-core", leafDays: 214, authorityDays: 46.3 },
+  // Two etcd members lose their quorum during a restart, so this renewal needs an approval.
+  { ...automatic, id: "tdh-core", controlPlaneNodes: 2, leafDays: 214, authorityDays: 46.3 },
   { ...defaults, id: "edge-hz", leafDays: 6.4, authorityDays: 2100 },
   {
     ...defaults,

@@ -11,18 +11,26 @@ import { earliest } from "../policy/findings.ts";
 import { consumers } from "./layout.ts";
 
 /** Returns null if there is nothing to renew or restart. */
-export function simulatePlan(scan: ScanResult, { withinMs, authorities }: PlanRequest): PlanSummary | null {
+export function simulatePlan(
+  scan: ScanResult,
+  { withinMs, authorities, isEarly }: PlanRequest,
+): PlanSummary | null {
   const { at, certificates, served } = scan;
   const renewable = certificates.filter(({ management }) => management === "renew");
-  const nodes = scan.nodes.filter((node) => renewable.some((one) => one.node === node));
+  const members = scan.nodes.filter((node) => renewable.some((one) => one.node === node));
   const due = renewable.filter(
-    ({ notAfter, authority }) => (notAfter ?? at) < at + withinMs || authorities.includes(authority),
+    ({ notAfter, authority }) =>
+      isEarly || (notAfter ?? at) < at + withinMs || authorities.includes(authority),
   );
-  if (due.length === 0 && !served.some(({ isStored }) => isStored === false)) return null;
+  const nodes =
+    due.length > 0 ? members : served.flatMap(({ node, isStored }) => (isStored === false ? node : []));
+  if (nodes.length === 0) return null;
   const hasExpired = due.some(({ notAfter }) => (notAfter ?? at) <= at);
   const restarts = due.length > 0 ? consumers.map(({ consumer }) => consumer) : ["kube-apiserver"];
+  const order = members.length === 1 ? "alone" : hasExpired ? "outage" : "rolling";
+  const replacement: readonly PhaseId[] = order === "rolling" ? ["roll"] : ["swap", "restart"];
   const phases: readonly PhaseId[] =
-    due.length > 0 ? ["back-up", "issue", "stage", "roll", "prove-live"] : ["roll", "prove-live"];
+    due.length > 0 ? ["back-up", "issue", "stage", ...replacement, "prove-live"] : ["restart", "prove-live"];
   const replaced = [
     ...certificates.filter(({ kind, name }) => kind === "authority" && authorities.includes(name)),
     ...due,
@@ -31,9 +39,10 @@ export function simulatePlan(scan: ScanResult, { withinMs, authorities }: PlanRe
     digest: computeDigest(scan, due),
     madeAt: at,
     cluster: scan.cluster,
-    order: nodes.length === 1 ? "alone" : hasExpired ? "outage" : "rolling",
+    order,
     nodes,
-    members: nodes.length,
+    members: members.length,
+    withinMs,
     certificates: due.length,
     authorities,
     restarts,
@@ -43,7 +52,7 @@ export function simulatePlan(scan: ScanResult, { withinMs, authorities }: PlanRe
     })),
     changes: listChanges(replaced),
     endsAt: earliest(replaced.map(({ notAfter }) => notAfter)),
-    mustAllow: authorities.length > 0,
+    mustAllow: order === "rolling" && members.length === 2 && due.length > 0,
     work: nodes.flatMap((node) =>
       listWork(
         node,
@@ -87,7 +96,9 @@ function listWork(node: string, restarts: readonly string[], hasFiles: boolean):
     if (column === "gate" || column === "prove") return [`${column}:${node}`];
     return hasFiles ? [`${column}:${node}:0`, `${column}:${node}:1`] : [];
   };
-  return columns.map((column) => ({ node, column, ids: listStepIds(column) }));
+  return columns
+    .map((column) => ({ node, column, ids: listStepIds(column) }))
+    .filter(({ ids }) => ids.length > 0);
 }
 
 export function renderSimulatedPlan({ changes, digest }: PlanSummary, lang: Language): string {

@@ -1,9 +1,8 @@
 // The events that a real run would report for a simulated plan.
-import { createHash } from "node:crypto";
-import { dayMs } from "../../core/model/duration.ts";
 import type { PhaseId, Step } from "../../core/model/plan/plan.ts";
 import type { RunEvent } from "../../core/model/run/event.ts";
-import type { PlanSummary, RunColumn } from "../model/plan-summary.ts";
+import { type PlanSummary, type RunColumn, replacesCertificate } from "../model/plan-summary.ts";
+import type { ScanResult } from "../model/scan-result.ts";
 
 const stepKinds: Readonly<Record<RunColumn, Step["kind"]>> = {
   save: "back-up",
@@ -15,7 +14,8 @@ const stepKinds: Readonly<Record<RunColumn, Step["kind"]>> = {
   prove: "prove-live",
 };
 
-export function listApplyEvents(plan: PlanSummary, run: string, at: number): readonly RunEvent[] {
+/** `renewed` has the certificates that the run issues. */
+export function listApplyEvents(plan: PlanSummary, run: string, renewed: ScanResult): readonly RunEvent[] {
   const stepEvents = (column: RunColumn, phase: PhaseId, node?: string): readonly RunEvent[] =>
     plan.work
       .filter((work) => work.column === column && (node === undefined || work.node === node))
@@ -31,21 +31,18 @@ export function listApplyEvents(plan: PlanSummary, run: string, at: number): rea
           ];
         }),
       );
-  const issued = plan.proofs.map(({ slot, subject }) => {
-    const serialHex = createHash("sha256").update(`${run} ${slot}`).digest("hex").slice(0, 16);
-    const facts = {
-      slot,
-      serialHex,
-      notBefore: at,
-      notAfter: at + 365 * dayMs,
-      spkiSha256: "",
-      certificateSha256: "",
-    };
-    return { type: "issued", name: subject, issued: facts } as const;
-  });
-  const files = plan.certificates;
-  return [
-    { type: "run-started", run, steps: plan.work.flatMap(({ ids }) => ids).length },
+  const issued = renewed.certificates
+    .filter((one) => replacesCertificate(plan, one))
+    .map(({ slot, name, serialHex, notBefore, notAfter, sha256 }): RunEvent => {
+      const dates = { notBefore: notBefore ?? 0, notAfter: notAfter ?? 0 };
+      return {
+        type: "issued",
+        name,
+        issued: { slot, serialHex, ...dates, spkiSha256: "", certificateSha256: sha256 },
+      };
+    });
+  const files = issued.length;
+  const preparation: readonly RunEvent[] = [
     { type: "phase-started", phase: "back-up", steps: files },
     ...stepEvents("save", "back-up"),
     { type: "phase-started", phase: "issue", steps: files },
@@ -53,21 +50,45 @@ export function listApplyEvents(plan: PlanSummary, run: string, at: number): rea
     ...issued,
     { type: "phase-started", phase: "stage", steps: files },
     ...stepEvents("stage", "stage"),
-    ...plan.nodes.flatMap((node): readonly RunEvent[] => [
-      { type: "node-started", node },
-      { type: "gate-passed", step: `gate:${node}`, demand: "quorum", members: plan.members },
-      ...stepEvents("gate", "roll", node),
-      ...stepEvents("swap", "roll", node),
-      ...stepEvents("restart", "roll", node),
-      {
-        type: "live-proved",
-        node,
-        served: plan.proofs.filter((one) => one.node === node).map(({ subject }) => subject),
-        wrote: true,
-      },
-      ...stepEvents("prove", "prove-live", node),
-      { type: "node-done", node },
-    ]),
+  ];
+  const quorum = { type: "gate-passed", step: "gate", demand: "quorum", members: plan.members } as const;
+  const verify = (node: string): readonly RunEvent[] => [
+    {
+      type: "live-proved",
+      node,
+      served: plan.proofs.filter((one) => one.node === node).map(({ subject }) => subject),
+      wrote: true,
+    },
+    ...stepEvents("prove", "prove-live", node),
+  ];
+  const roll = (node: string): readonly RunEvent[] => [
+    { type: "node-started", node },
+    { ...quorum, step: `gate:${node}` },
+    ...stepEvents("gate", "roll", node),
+    ...stepEvents("swap", "roll", node),
+    ...stepEvents("restart", "roll", node),
+    ...verify(node),
+    { type: "node-done", node, ...(files === 0 && { renewsNothing: true }) },
+  ];
+  const restartTogether = (consumer: string): readonly RunEvent[] => [
+    ...stepEvents("restart", "restart").filter((event) =>
+      event.type === "step-done"
+        ? event.step.id.endsWith(`:${consumer}`)
+        : "consumer" in event && event.consumer === consumer,
+    ),
+    ...(consumer === "etcd" ? [quorum] : []),
+  ];
+  return [
+    { type: "run-started", run, steps: plan.work.flatMap(({ ids }) => ids).length },
+    ...(files === 0 ? [] : preparation),
+    ...(plan.order === "rolling"
+      ? plan.nodes.flatMap(roll)
+      : [
+          ...stepEvents("gate", "gate"),
+          ...stepEvents("swap", "swap"),
+          ...plan.restarts.flatMap(restartTogether),
+          ...plan.nodes.flatMap(verify),
+        ]),
     { type: "run-ended", run, outcome: "succeeded" },
   ];
 }

@@ -7,6 +7,7 @@ import { bareDigest } from "../model/plan-id.ts";
 import type { PlanSummary } from "../model/plan-summary.ts";
 import type { RunLine, RunOrder } from "../model/run.ts";
 import type { ScanResult } from "../model/scan-result.ts";
+import type { SimulatedRenewal } from "./fleet.ts";
 import { renderSimulatedPlan, simulatePlan } from "./plans.ts";
 import { listApplyEvents, listRollbackEvents } from "./run-events.ts";
 
@@ -14,7 +15,10 @@ export interface SimulatedRunsOptions {
   readonly clock: Clock;
   readonly stepMs: number;
   readonly scan: (cluster: string) => ScanResult;
-  readonly renew: (cluster: string, plan: PlanSummary) => void;
+  readonly renew: (cluster: string, renewal: SimulatedRenewal) => void;
+  readonly rollBack: (cluster: string, journalId: string) => void;
+  /** Returns a scan with the certificates that a renewal issues. */
+  readonly preview: (cluster: string, renewal: SimulatedRenewal) => ScanResult;
   /** Records the journal id of the cluster's interrupted run, or null when a run has finished. */
   readonly setInterruptedRun: (cluster: string, run: string | null) => void;
 }
@@ -24,6 +28,8 @@ interface SimulatedRun {
   /** A run that resumes or rolls back another one has the same journal id. */
   readonly journalId: string;
   readonly plan: PlanSummary | undefined;
+  /** Undefined for a rollback. */
+  readonly renewal: SimulatedRenewal | undefined;
   /** The events that have not been reported yet. */
   readonly pending: RunEvent[];
   readonly lines: RunLine[];
@@ -35,13 +41,19 @@ export function simulateRuns(options: SimulatedRunsOptions): Omit<Commands, "sca
   const { clock, stepMs, scan } = options;
   const runs = new Map<string, SimulatedRun>();
   const plans = new Map<string, PlanSummary>();
-  const listEvents = ({ what, key }: RunOrder, journalId: string, plan?: PlanSummary): RunEvent[] => {
-    if (what !== "resume")
-      return [...(plan ? listApplyEvents(plan, key, clock.now()) : listRollbackEvents(journalId))];
-    const interrupted = [...runs.values()].findLast(
-      (run) => run.journalId === journalId && run.pending.length > 0,
-    );
-    return [{ type: "run-resumed", run: journalId }, ...(interrupted?.pending ?? [])];
+  const prepare = (
+    { what, cluster }: RunOrder,
+    journalId: string,
+    plan?: PlanSummary,
+  ): Pick<SimulatedRun, "pending" | "renewal"> => {
+    if (what === "resume") {
+      const { pending = [], renewal } =
+        [...runs.values()].findLast((run) => run.journalId === journalId && run.pending.length > 0) ?? {};
+      return { renewal, pending: [{ type: "run-resumed", run: journalId }, ...pending] };
+    }
+    if (plan === undefined) return { renewal: undefined, pending: [...listRollbackEvents(journalId)] };
+    const renewal = { journalId, at: clock.now(), names: plan.changes.map(({ name }) => name) };
+    return { renewal, pending: [...listApplyEvents(plan, journalId, options.preview(cluster, renewal))] };
   };
   return {
     plan: ({ id }, request) => {
@@ -60,12 +72,11 @@ export function simulateRuns(options: SimulatedRunsOptions): Omit<Commands, "sca
     },
     start: (order) => {
       const [journalId, plan] = [order.run ?? order.key, plans.get(order.plan ?? "")];
-      const pending = listEvents(order, journalId, plan);
       const run: SimulatedRun = {
         order,
         journalId,
         plan,
-        pending,
+        ...prepare(order, journalId, plan),
         lines: [],
         listeners: new Set(),
         isStopRequested: false,
@@ -104,8 +115,8 @@ function toJournal({ order, journalId, plan, pending }: SimulatedRun): Journal {
 
 /** Reports the next event, or ends the run. */
 function advance(run: SimulatedRun, options: SimulatedRunsOptions): void {
-  const { order, journalId, plan, pending } = run;
-  const { clock, stepMs, renew, setInterruptedRun } = options;
+  const { order, journalId, renewal, pending } = run;
+  const { clock, stepMs, renew, rollBack, setInterruptedRun } = options;
   const at = clock.now();
   const isInterrupted = run.isStopRequested && pending[0]?.type === "step-done";
   const event = isInterrupted ? undefined : pending.shift();
@@ -114,7 +125,8 @@ function advance(run: SimulatedRun, options: SimulatedRunsOptions): void {
     clock.after(stepMs, () => advance(run, options));
     return;
   }
-  if (!isInterrupted && plan !== undefined) renew(order.cluster, plan);
+  if (!isInterrupted && renewal !== undefined) renew(order.cluster, renewal);
+  if (order.what === "rollback") rollBack(order.cluster, journalId);
   setInterruptedRun(order.cluster, isInterrupted ? journalId : null);
   const outcome = isInterrupted ? "interrupted" : "succeeded";
   report(run, { at, result: { run: journalId, outcome, rolledBack: order.what === "rollback" } });

@@ -41,7 +41,7 @@ export function simulateScan(context: ScanContext, at: number): ScanResult {
       ...clusterCa.map((one) => ({ ...one, node, slot: `${node}/ca` })),
     ]),
   ];
-  const served = nodes.flatMap((node) => listServed(context, node));
+  const served = nodes.flatMap((node) => listServed(context, node, onNodes));
   const findings = [
     ...listRunFindings(cluster),
     ...listExpiryFindings(certificates, at),
@@ -92,9 +92,12 @@ function createKubeletCertificate(context: ScanContext, node: string): ScannedCe
 function createCertificate(context: ScanContext, { days, ...spec }: CertificateSpec): ScannedCertificate {
   const { node, name, authority, path } = spec;
   const isLeaf = spec.kind === "leaf";
-  const notAfter = toTimestamp(context, days);
+  const renewal = context.cluster.renewals.findLast(({ names }) => names.includes(name));
+  // A certificate that expires in decades was issued for that long.
+  const lifetimeDays = Math.max(isLeaf ? 365 : 3650, Math.ceil(days / 365) * 365);
+  const notAfter = renewal ? toTimestamp(renewal.at, lifetimeDays) : toTimestamp(context.start, days);
   // Every node has the same CAs.
-  const sha256 = fingerprint(context, isLeaf ? node : "", name);
+  const sha256 = fingerprint(context, renewal?.journalId ?? "0", isLeaf ? node : "", name);
   const toSubject = (commonName: string): string => `CN=${commonName === "ca" ? "kubernetes" : commonName}`;
   return {
     ...spec,
@@ -105,7 +108,7 @@ function createCertificate(context: ScanContext, { days, ...spec }: CertificateS
       .filter(({ loads }) => loads.some((one) => one === name))
       .map(({ consumer }) => consumer),
     externallyManaged: false,
-    notBefore: notAfter - (isLeaf ? 365 : 3650) * dayMs,
+    notBefore: notAfter - lifetimeDays * dayMs,
     notAfter,
     subject: toSubject(name),
     issuer: toSubject(authority),
@@ -125,32 +128,42 @@ function listLoaded(cluster: SimulatedCluster, node: string): readonly LoadedCer
   });
 }
 
-function listServed(context: ScanContext, node: string): readonly ServedCertificate[] {
+function listServed(
+  context: ScanContext,
+  node: string,
+  stored: readonly ScannedCertificate[],
+): readonly ServedCertificate[] {
   return leaves.flatMap(({ name, endpoint }) => {
-    if (endpoint === null) return [];
+    const file = stored.find(({ slot }) => slot === `${node}/${name}`);
+    if (endpoint === null || !file?.notAfter) return [];
     const [consumer = "", port = ""] = endpoint.split(" ");
     const isOld = isOldProcess(context.cluster, node, consumer);
     return {
       node,
       subject: `${consumer} ${toAddress(context, node)}:${port}`,
-      serialHex: fingerprint(context, node, isOld ? `${name} old` : name).slice(0, 16),
-      notAfter: toTimestamp(context, isOld ? oldProcessDays : context.cluster.leafDays),
+      serialHex: isOld ? fingerprint(context, "0", node, `${name} old`).slice(0, 16) : file.serialHex,
+      notAfter: isOld ? toTimestamp(context.start, oldProcessDays) : file.notAfter,
       isStored: !isOld,
     };
   });
 }
 
 function isOldProcess(
-  { problem, controlPlaneNodes }: SimulatedCluster,
+  { problem, controlPlaneNodes, renewals }: SimulatedCluster,
   node: string,
   consumer: string,
 ): boolean {
-  return problem === "not-restarted" && node === `m${controlPlaneNodes}` && consumer === "kube-apiserver";
+  return (
+    problem === "not-restarted" &&
+    renewals.length === 0 &&
+    node === `m${controlPlaneNodes}` &&
+    consumer === "kube-apiserver"
+  );
 }
 
-function fingerprint({ seed, cluster }: ScanContext, node: string, name: string): string {
+function fingerprint({ seed, cluster }: ScanContext, ...parts: readonly string[]): string {
   return createHash("sha256")
-    .update([seed, cluster.id, cluster.renewals, node, name].join(" "))
+    .update([seed, cluster.id, ...parts].join(" "))
     .digest("hex");
 }
 
@@ -159,6 +172,6 @@ function toAddress({ index }: ScanContext, node: string): string {
 }
 
 /** Certificates store their dates in whole seconds. */
-function toTimestamp({ start }: ScanContext, days: number): number {
+function toTimestamp(start: number, days: number): number {
   return Math.floor((start + days * dayMs) / 1000) * 1000;
 }

@@ -83,6 +83,8 @@ const migrations: readonly (readonly string[])[] = [
     // Replicas check the schema only when they connect, and read this table every second. A new name disconnects the old ones.
     "ALTER TABLE revision RENAME TO revision_3",
   ],
+  // Older replicas would resume and roll back runs without the required approvals.
+  ["ALTER TABLE revision_3 RENAME TO revision_4"],
 ];
 
 /** Every migration must rename this table. */

@@ -9,7 +9,8 @@ import { serveMessages } from "../../report/text/checks/cluster-status-text.ts";
 import { renderFindingGroups } from "../../report/text/checks/finding-text.ts";
 import { inLocalTime } from "../../report/time.ts";
 import { toolCommand } from "../../report/tool-command.ts";
-import type { ClusterRecord } from "../model/records.ts";
+import { getPlanId } from "../model/plan-id.ts";
+import { type ClusterRecord, findOpenPlan } from "../model/records.ts";
 import {
   toFindingContext,
   type ScanResult,
@@ -17,6 +18,7 @@ import {
   type ServedCertificate,
 } from "../model/scan-result.ts";
 import { isAutomaticRenewalPaused } from "../policy/approval.ts";
+import { isRenewable, isScheduledExpiry } from "../policy/findings.ts";
 import type { Reconciled } from "../policy/reconcile.ts";
 import { hasAutomaticRenewal } from "../policy/renewal.ts";
 import type {
@@ -27,21 +29,40 @@ import type {
   StoredLine,
   UsedLine,
 } from "./documents.ts";
+import { withoutBypasses } from "./guarded-commands.ts";
 import { toInClusterView } from "./in-cluster.ts";
 import { toClusterRow } from "./overview.ts";
 
 export function toClusterView(source: Reconciled, now: number, lang: Language): ClusterView {
-  const { targetArgs, path, isScanOnly } = source.record.file;
+  const { path, isScanOnly } = source.record.file;
   const { scan } = source.assessment;
   return {
     row: toClusterRow(source, now, lang),
     nodes: scan?.nodes ?? [],
     policy: describePolicy(source.record, now, lang),
     look: toolCommand(["-f", path])(isScanOnly || isLive(scan) ? "verify" : "check"),
-    findings: scan === null ? [] : groupFindings(scan, targetArgs, lang),
+    findings: scan === null ? [] : groupFindings(scan, source, lang),
+    ...describeEarlyRenewal(source),
     authorities: scan === null ? [] : groupByAuthority(scan, { now, lang }),
     ...(scan?.inCluster && { inCluster: toInClusterView(scan.inCluster) }),
   };
+}
+
+function describeEarlyRenewal({ record, assessment }: Reconciled): Pick<ClusterView, "earlyRenewal"> {
+  const { status, reason, scan } = assessment;
+  const isIdle = status === "healthy" || status === "due" || reason.code === "partly-checked";
+  if (
+    !isIdle ||
+    reason.code === "run-open" ||
+    record.file.isScanOnly ||
+    !scan?.certificates.some(isRenewable)
+  )
+    return {};
+  const plan = findOpenPlan(record);
+  // The plan of a due automatic renewal can be started earlier too.
+  return assessment.action?.kind === "plan" || assessment.wasPlanEmpty
+    ? {}
+    : { earlyRenewal: { plan: plan && getPlanId(plan) } };
 }
 
 /** Checks whether the nodes have running processes to verify. A directory has none. */
@@ -68,10 +89,10 @@ export function policyText({ leaves, before }: RenewalPolicy, lang: Language): s
 /** Merges the findings with the same code where possible, and sorts them by urgency. */
 function groupFindings(
   scan: ScanResult,
-  targetArgs: readonly string[],
+  { record, assessment: { scheduledSlots } }: Reconciled,
   lang: Language,
 ): readonly ShownFinding[] {
-  const context = toFindingContext(scan, targetArgs);
+  const context = toFindingContext(scan, record.file.targetArgs);
   const render = (code: string, findings: readonly AnyFinding[]): readonly ShownFinding[] =>
     inLocalTime(() =>
       renderFindingGroups(findings, context, lang).map(
@@ -81,12 +102,17 @@ function groupFindings(
           sentence,
           summary,
           names,
-          next,
-          actions: localizeActions(actions, lang),
+          ...withoutBypasses(record, { next, actions: localizeActions(actions, lang) }),
         }),
       ),
     );
-  const shown = [...groupBy(scan.findings, ({ code }) => code)].flatMap(([code, all]) => render(code, all));
+  const renderGroups = (isScheduled: boolean): readonly ShownFinding[] => {
+    const findings = scan.findings.filter((one) => isScheduledExpiry(one, scheduledSlots) === isScheduled);
+    return [...groupBy(findings, ({ code }) => code)].flatMap(([code, all]) => render(code, all));
+  };
+  const text = serveMessages(lang).renewalScheduled;
+  const scheduled = { severity: "info", next: [text], actions: [{ text }] } as const;
+  const shown = [...renderGroups(false), ...renderGroups(true).map((one) => ({ ...one, ...scheduled }))];
   // These are not merged, because they are ranked by effect.
   const inCluster = (scan.inCluster?.findings ?? []).flatMap((one) => render(one.code, [one]));
   const order = ["critical", "warning", "info"];

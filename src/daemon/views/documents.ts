@@ -2,6 +2,7 @@
 // Messages are in the requested language; names, codes, commands and paths are the same in every language.
 // The dashboard imports this file, so it must contain only types.
 import type { GenericSchema, InferOutput } from "valibot";
+import type * as approvals from "./schemas/approvals.ts";
 import type * as cluster from "./schemas/cluster.ts";
 import type * as common from "./schemas/common.ts";
 import type * as history from "./schemas/history.ts";
@@ -12,6 +13,9 @@ import type * as session from "./schemas/session.ts";
 
 type DeepReadonly<T> = { readonly [Key in keyof T]: DeepReadonly<T[Key]> };
 type Infer<Schema extends GenericSchema> = DeepReadonly<InferOutput<Schema>>;
+
+export type ApprovalsView = Infer<typeof approvals.approvalsSchema>;
+export type PendingChange = Infer<typeof approvals.pendingChangeSchema>;
 
 export type ShownFinding = Infer<typeof cluster.shownFindingSchema>;
 export type StoredLine = Infer<typeof cluster.storedLineSchema>;

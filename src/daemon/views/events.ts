@@ -8,7 +8,7 @@ import { renderFindingGroups } from "../../report/text/checks/finding-text.ts";
 import { inLocalTime } from "../../report/time.ts";
 import { toolCommand } from "../../report/tool-command.ts";
 import type { HistoryBody, HistoryEvent, Notification, RunFailure } from "../model/events.ts";
-import { type LocalizedText, localize } from "../model/localized-text.ts";
+import { type LocalizedText, localize, type Localized } from "../model/localized-text.ts";
 import {
   type ClusterRecord,
   type PlanRecord,
@@ -20,7 +20,10 @@ import type { ScanResult } from "../model/scan-result.ts";
 import { needsJournals } from "../policy/journals.ts";
 import { findExpired, findExpiring, findOtherProblem, findOutage } from "../policy/problems.ts";
 import type { Reconciled } from "../policy/reconcile.ts";
+import type { PendingChange } from "./documents.ts";
+import { bypassesApprovals } from "./guarded-commands.ts";
 import { toClusterRow } from "./overview.ts";
+import { listPendingChanges } from "./pending-changes.ts";
 import { planTitle } from "./plan.ts";
 import { toRunRow } from "./run-row.ts";
 
@@ -44,9 +47,15 @@ export function listHistoryEvents(change: RecordChange): readonly HistoryEvent[]
   const isOwnRun = status === "running" && reason.code !== "held";
   const isFirstAndHealthy = before.status.value === "unknown" && status === "healthy";
   const isNews = status !== before.status.value && status !== "unknown" && !isOwnRun && !isFirstAndHealthy;
+  const revoked = record.revokedApprovers === before.revokedApprovers ? [] : (record.revokedApprovers ?? []);
+  // A revocation and a cancellation have their own entries.
+  const isLapseExplained =
+    revoked.length > 0 || (before.runs[0]?.isStopRequested === true && before.runs[0].state === "running");
   return [
+    ...revoked.map((by) => event({ kind: "revoked", by })),
     ...listPlans(record)
       .flatMap((plan) => describeDecision(before, plan))
+      .filter(({ kind }) => kind !== "lapsed" || !isLapseExplained)
       .map(event),
     ...own,
     ...(isNews ? [{ ...event({ kind: "standing", reason }), status }] : []),
@@ -64,7 +73,7 @@ export function listNotifications(change: RecordChange): readonly Notification[]
   });
   const notifications: Notification[] = [];
   const run = findEndedRun(change);
-  if (run !== null) {
+  if (run !== null && run.state !== "cancelled") {
     const isExpected = run.state === (run.order.what === "rollback" ? "rolled-back" : "succeeded");
     const severity = isExpected && !run.progress.isIncomplete ? "info" : "warning";
     if (severity === "warning" || run.isAutomatic)
@@ -76,10 +85,21 @@ export function listNotifications(change: RecordChange): readonly Notification[]
         ...(severity === "warning" && { failure: describeRunFailure(run, change, now) }),
       });
   }
+  for (const pending of listNewPendingChanges(change))
+    notifications.push({ ...common(), kind: "approval", severity: "warning", change: pending });
   const [previous, { status, severity }] = [before.notified, record.notified];
   if (status !== previous.status || severity !== previous.severity)
     notifications.push({ ...common(), kind: record.isRemoved ? "removed" : "status", severity, previous });
   return notifications;
+}
+
+/** Returns the changes that have just gained or lost an approval, and need another one. */
+function listNewPendingChanges({ before, record, now }: RecordChange): readonly Localized<PendingChange>[] {
+  const known = new Set(listPendingChanges(before, now, "en").map((one) => JSON.stringify(one)));
+  const { en, zh } = localize((lang) => listPendingChanges(record, now, lang));
+  return en.flatMap((one, index) =>
+    known.has(JSON.stringify(one)) ? [] : { en: one, zh: zh[index] ?? one },
+  );
 }
 
 /** Returns the run that ended with this change. A run that was considered lost ends again when its output arrives. */
@@ -91,11 +111,13 @@ export function findEndedRun({ before, record }: Pick<RecordChange, "before" | "
 
 function describeRun(record: ClusterRecord, run: RunRecord): HistoryBody {
   const rows = localize((lang) => toRunRow(record, run, lang));
-  const { by, state, isIncomplete, isPaused } = rows.en;
+  const { by, approvers, stoppedBy, state, isIncomplete, isPaused } = rows.en;
   const title = localize((lang) => rows[lang].title);
   return {
     kind: "run",
     by,
+    ...(approvers && { approvers: approvers.map((name) => ({ by: name })) }),
+    ...(stoppedBy !== undefined && { stoppedBy }),
     title,
     state,
     ...(isIncomplete && { isIncomplete }),
@@ -180,9 +202,10 @@ function describeRunFailure(
   const lost = isLost ? localize((lang) => serveMessages(lang).run.lost(process?.host ?? "")) : null;
   const tool = toolCommand(["-f", order.path]);
   const { journalId, cause = lost } = progress;
+  const mayResume = state === "stopped" && !bypassesApprovals(record, tool("resume"));
   return {
     cause,
     problem: problem && localize((lang) => statusHeadline(problem.reason, now, lang)),
-    command: journalId === null ? null : tool(state === "stopped" ? "resume" : `runs show ${journalId}`),
+    command: journalId === null ? null : tool(mayResume ? "resume" : `runs show ${journalId}`),
   };
 }

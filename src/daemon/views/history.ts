@@ -16,6 +16,7 @@ export function toHistoryEntry(event: StoredHistoryEvent, lang: Language): Histo
     standing: status && toLegacyStatus(status),
     status,
     run,
+    ...(body.kind === "run" && { runState: body.state, ...(body.isIncomplete && { isIncomplete: true }) }),
     outcome: describeOutcome(event, lang),
     text: describeEvent(body, at, lang),
     more: "told" in body ? body.told.slice(1).map((text) => text[lang]) : [],
@@ -26,6 +27,7 @@ function describeOutcome({ status, body }: StoredHistoryEvent, lang: Language): 
   const { history: messages } = serveMessages(lang);
   if (body.kind === "run" && body.outcome) return serveMessages(lang).operation.outcomes[body.outcome];
   if (body.kind === "run") return body.isIncomplete ? messages.incomplete : messages.outcomes[body.state];
+  if (body.kind === "refused") return messages.refusedOutcome;
   return status === null ? "" : messages.statuses[status];
 }
 
@@ -44,7 +46,15 @@ function describeEvent(body: HistoryBody, at: number, lang: Language): string {
     case "lapsed":
       return messages[body.kind](body.title[lang], body.by, body.note);
     case "run":
-      return messages.run(body.title[lang], body.by);
+      return messages.run(
+        body.title[lang],
+        (body.approvers ?? [body]).map(({ by }) => by),
+        body.stoppedBy,
+      );
+    case "revoked":
+      return messages.revoked(body.by);
+    case "refused":
+      return messages.refused(body.by, messages.requests[body.what], body.reason[lang]);
     case "asked":
       return messages.asked[body.what](
         body.by,

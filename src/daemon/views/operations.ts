@@ -25,7 +25,7 @@ export function toOperationsView(
       const [names, { options, role }] = [choices?.[operation], operationTraits[operation]];
       return names ? [{ operation, names, options, role }] : [];
     }),
-    plans: operationPlans.filter(isOpenPlan).map((plan) => toPlanRow(plan, { now, scan }, lang)),
+    plans: operationPlans.filter(isOpenPlan).map((plan) => toPlanRow(plan, { now, scan, file }, lang)),
   };
 }
 

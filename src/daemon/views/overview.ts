@@ -18,7 +18,10 @@ import type { Reconciled } from "../policy/reconcile.ts";
 import { listBlockingRuns } from "../policy/waves.ts";
 import { describeGaps } from "./coverage.ts";
 import type { ClusterRow, ClusterStatus, ExpiryMark, Overview } from "./documents.ts";
-import { describeWorstInCluster } from "./in-cluster.ts";
+import { hasCriticalInCluster, summarizeStatus } from "./effect.ts";
+import { bypassesApprovals } from "./guarded-commands.ts";
+import { describeWorstInCluster, toSuggestedOperation } from "./in-cluster.ts";
+import { listPendingChanges } from "./pending-changes.ts";
 import { listExpiryMarks } from "./timeline.ts";
 
 /** All statuses, in the order of the overview. */
@@ -37,7 +40,8 @@ const maxNamed = 2;
 /** The marks of each assessment. Computing maintenance windows for a large fleet on every request would be slow. */
 const cachedMarks = new WeakMap<Reconciled["assessment"], readonly ExpiryMark[]>();
 
-export function toClusterRow({ record, assessment }: Reconciled, now: number, lang: Language): ClusterRow {
+export function toClusterRow(source: Reconciled, now: number, lang: Language): ClusterRow {
+  const { record, assessment } = source;
   const { file, scan } = record;
   const { status, reason, detail, command, action } = assessment;
   const marks = cachedMarks.get(assessment) ?? listExpiryMarks(scan, file.policy, now);
@@ -47,8 +51,8 @@ export function toClusterRow({ record, assessment }: Reconciled, now: number, la
   const manualAction =
     command === null ? manualStep?.actions.find((one) => one.command !== undefined) : undefined;
   const place = manualAction === undefined ? "" : placeText(manualAction.runOn, messagesFor(lang));
-  const inCluster = describeWorstInCluster({ record, assessment }, lang);
-  const gaps = describeGaps({ record, assessment }, lang);
+  const inCluster = describeWorstInCluster(source, lang);
+  const gaps = describeGaps(source, lang);
   const isPartlyChecked = reason.code === "partly-checked" || (status === "healthy" && gaps.length > 0);
   const details = [
     statusDetailText(detail, now, lang),
@@ -58,6 +62,9 @@ export function toClusterRow({ record, assessment }: Reconciled, now: number, la
   ];
   const ownCommand =
     command === null ? (manualAction?.command ?? null) : toolCommand(["-f", file.path])(command);
+  const advised = inCluster.command ?? ownCommand;
+  const operation = toSuggestedOperation(source);
+  const pending = listPendingChanges(record, now, lang);
   const profile = scan?.profile ?? "";
   const failures = countFailures(record);
   return {
@@ -67,10 +74,14 @@ export function toClusterRow({ record, assessment }: Reconciled, now: number, la
     standing: toLegacyStatus(status),
     status,
     ...(isPartlyChecked && { isPartlyChecked }),
+    ...(hasCriticalInCluster(source) && { isCritical: true }),
+    ...summarizeStatus(source, now, lang),
     headline: statusHeadline(reason, now, lang),
     detail: details.filter((text) => text !== "").join(" "),
-    command: inCluster.command ?? ownCommand,
+    command: bypassesApprovals(record, advised) ? null : advised,
     action,
+    ...(operation && { operation }),
+    ...(pending.length > 0 && { pending }),
     marks,
     readAt: scan?.at ?? null,
     // The stored status is behind while the database is unavailable.
@@ -112,29 +123,31 @@ export function toOverview(
   };
 }
 
-/** Sorts by status, then by the next renewal or expiry. */
+/** Sorts by status, with critical clusters after those that are down, and then by the next renewal or expiry. */
 function compareRows(a: ClusterRow, b: ClusterRow): number {
   const next = ({ marks: [first] }: ClusterRow): number =>
     first?.renewsAt ?? first?.at ?? Number.MAX_SAFE_INTEGER;
-  return (
-    statusOrder.indexOf(a.status) - statusOrder.indexOf(b.status) ||
-    next(a) - next(b) ||
-    (a.id < b.id ? -1 : 1)
-  );
+  const rank = ({ status, isCritical }: ClusterRow): number =>
+    isCritical ? 0.5 : statusOrder.indexOf(status);
+  return rank(a) - rank(b) || next(a) - next(b) || (a.id < b.id ? -1 : 1);
 }
 
 function summarizeFleet(rows: readonly ClusterRow[], lang: Language): string {
   const { overview: messages } = serveMessages(lang);
   if (rows.length === 0) return messages.none;
   const list = (...statuses: readonly ClusterStatus[]): readonly string[] =>
-    rows.filter((row) => statuses.includes(row.status) && !row.isPartlyChecked).map(({ id }) => id);
+    rows
+      .filter((row) => statuses.includes(row.status) && !row.isPartlyChecked && !row.isCritical)
+      .map(({ id }) => id);
   const [down, due, running] = [list("down"), list("due").length, list("running").length];
   const [unreachable, unknown] = [list("unreachable").length, list("invalid", "stale", "unknown").length];
-  const partial = rows.filter(({ isPartlyChecked }) => isPartlyChecked).length;
+  const partial = rows.filter(({ isPartlyChecked, isCritical }) => isPartlyChecked && !isCritical).length;
+  const critical = rows.filter(({ isCritical }) => isCritical).length;
   const isAnyDown = down.length > 0;
   const parts = [
     isAnyDown && messages.down(down.slice(0, maxNamed), Math.max(0, down.length - maxNamed)),
-    due > 0 && messages.due(due, isAnyDown),
+    critical > 0 && messages.critical(critical),
+    due > 0 && messages.due(due, isAnyDown || critical > 0),
     unreachable > 0 && !isAnyDown && messages.unreachable(unreachable),
     running > 0 && !isAnyDown && due === 0 && messages.running(running),
     unknown > 0 && !isAnyDown && messages.unknown(unknown),

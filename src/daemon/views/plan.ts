@@ -1,5 +1,6 @@
 // Renders a plan and its approval or rejection.
 import { distinct } from "../../core/model/distinct.ts";
+import { groupBy } from "../../core/model/group-by.ts";
 import { operationTraits } from "../../core/model/plan/operation-request.ts";
 import type { PhaseId } from "../../core/model/plan/plan.ts";
 import { requestFromExternalCa } from "../../report/catalog/common/advice.ts";
@@ -10,34 +11,20 @@ import { shellQuote } from "../../report/shell.ts";
 import { localizeActions } from "../../report/text/action-text.ts";
 import { serveMessages, statusDetailText } from "../../report/text/checks/cluster-status-text.ts";
 import { toolCommand } from "../../report/tool-command.ts";
+import type { ClusterFile } from "../model/cluster-file.ts";
 import { getPlanId } from "../model/plan-id.ts";
-import { isApiOnly, type PlanSummary, replacesCertificate } from "../model/plan-summary.ts";
+import { isApiOnly, type PlanSummary } from "../model/plan-summary.ts";
 import type { ProposedOperation } from "../model/proposal.ts";
-import { type PlanRecord, findOpenPlan } from "../model/records.ts";
-import type { ScanResult, ScannedCertificate } from "../model/scan-result.ts";
-import { listValidApprovals } from "../policy/approval.ts";
-import { earliest, hasSingleApiServer, listReported } from "../policy/findings.ts";
-import { mayBeNeeded } from "../policy/outage.ts";
-import { findOutage, listExpiredLeaves } from "../policy/problems.ts";
+import { type PlanRecord, type Approval, isRegularRenewal } from "../model/records.ts";
+import type { ScanResult } from "../model/scan-result.ts";
+import { findApiImpact, findFirstExpiry, listStillExpired, type PlanContext } from "../policy/api-impact.ts";
+import { listValidApprovals, countRequiredApprovals, listOfferedWindows } from "../policy/authorization.ts";
 import { toPlanArguments } from "../policy/renewal.ts";
 import type { TimeWindow } from "../policy/windows.ts";
-import type { PlanRow, PlanView, StartOption } from "./documents.ts";
+import type { PlanRow, PlanView, StartOption, ApprovalsView } from "./documents.ts";
 
 /** The time that a run is given to finish before the first expiry. */
 const marginMs = 30 * 60_000;
-
-export interface PlanContext {
-  readonly now: number;
-  /** The cluster's last scan, advanced to `now`. */
-  readonly scan: ScanResult | null;
-}
-
-/** Returns the first expiry among the certificates that the plan replaces, and those that processes still present. */
-function findFirstExpiry({ summary }: PlanRecord, scan: ScanResult | null): number | null {
-  const served =
-    scan?.served.flatMap(({ isStored, notAfter }) => (isStored === false ? [notAfter] : [])) ?? [];
-  return earliest([summary.endsAt, ...served]);
-}
 
 /** Returns the time by which the run has to start to prevent an expiry; null if nothing expires or it is too late. */
 export function findLatestStart(plan: PlanRecord, { now, scan }: PlanContext): number | null {
@@ -45,7 +32,26 @@ export function findLatestStart(plan: PlanRecord, { now, scan }: PlanContext): n
   return expiry === null || expiry <= now ? null : expiry - marginMs;
 }
 
-export function toPlanRow(plan: PlanRecord, context: PlanContext, lang: Language): PlanRow {
+export interface PlanRowSource extends PlanContext {
+  readonly file?: ClusterFile | undefined;
+}
+
+function describeApprovals(plan: PlanRecord, { file, now }: PlanRowSource): Pick<PlanRow, "approvals"> {
+  const required = countRequiredApprovals(file ?? {});
+  if (file === undefined || required === 1) return {};
+  const { approvals = [], decision } = plan;
+  const isFinal = decision?.isAutomatic === false || approvals.length === 0;
+  const valid = isFinal ? approvals : listValidApprovals(plan, listOfferedWindows(file.policy, now), now);
+  return { approvals: toApprovalsView(valid, required) };
+}
+
+export function toApprovalsView(approvals: readonly Approval[], required: number): ApprovalsView {
+  const given = approvals.map(({ by, at, start }) => ({ by, at, start }));
+  const counts = [...groupBy(given, ({ start }) => start).values()].map(({ length }) => length);
+  return { required, count: Math.max(0, ...counts), given };
+}
+
+export function toPlanRow(plan: PlanRecord, context: PlanRowSource, lang: Language): PlanRow {
   const { summary, cluster, state } = plan;
   const { operation } = summary;
   return {
@@ -59,25 +65,9 @@ export function toPlanRow(plan: PlanRecord, context: PlanContext, lang: Language
       ? serveMessages(lang).operation.api
       : serveMessages(lang).plan[findApiImpact(plan, context)],
     madeAt: summary.madeAt,
-    latestStart: operation ? null : findLatestStart(plan, context),
+    latestStart: isRegularRenewal(plan) ? findLatestStart(plan, context) : null,
+    ...describeApprovals(plan, context),
   };
-}
-
-/** Returns the key of the message that describes the availability of the Kubernetes API during and after the run. */
-function findApiImpact(plan: PlanRecord, { now, scan }: PlanContext) {
-  const { summary } = plan;
-  if (isApiOnly(summary)) return "apiStays";
-  if (scan !== null && findOutage(scan) !== null) {
-    const remaining = listStillExpired(plan, scan);
-    if (remaining.some((one) => one.kind === "authority" || mayBeNeeded(one, scan))) return "apiStaysDown";
-    if ((findFirstExpiry(plan, scan) ?? Infinity) <= now) return "apiReturns";
-  }
-  if (summary.order === "outage" || summary.mustAllow) return "apiStops";
-  if (summary.order !== "rolling") return "apiRestarts";
-  // A rolling restart keeps the API available only if another instance takes over.
-  if (summary.restarts.includes("kube-apiserver") && scan !== null && hasSingleApiServer(scan))
-    return "apiRestarts";
-  return summary.restarts.includes("etcd") && summary.members === 1 ? "apiStops" : "apiStays";
 }
 
 export function planTitle(summary: PlanSummary, lang: Language): string {
@@ -87,24 +77,21 @@ export function planTitle(summary: PlanSummary, lang: Language): string {
   if (api !== undefined && isApiOnly(summary)) return messages.update(api.objects, api.workloads);
   return certificates + authorities.length === 0
     ? messages.restart(restarts)
-    : messages.renew(certificates, authorities);
+    : messages[summary.isEarly ? "renewEarly" : "renew"](certificates, authorities);
 }
 
-export interface PlanViewSource extends PlanContext {
+export interface PlanViewSource extends PlanRowSource {
   readonly printed: string | null;
-  readonly requiredApprovals?: number;
   /** The next maintenance windows. */
   readonly windows: readonly TimeWindow[];
 }
 
 export function toPlanView(plan: PlanRecord, source: PlanViewSource, lang: Language): PlanView {
-  const { printed, windows, now, requiredApprovals: required = 1 } = source;
+  const { printed, windows, now } = source;
   const { summary, path, run } = plan;
   const { args, facts, ...content } = summary.operation
     ? describeOperation(summary.operation, lang)
     : describeRenewal(plan, source, lang);
-  const approvals =
-    plan.decision?.isAutomatic === false ? (plan.approvals ?? []) : listValidApprovals(plan, windows, now);
   return {
     ...toPlanRow(plan, source, lang),
     ...content,
@@ -119,9 +106,6 @@ export function toPlanView(plan: PlanRecord, source: PlanViewSource, lang: Langu
     printed: printed ?? "",
     command: toolCommand(["-f", path])(args.map(shellQuote).join(" ")),
     ...describeDecision(plan),
-    ...(required > 1 && {
-      approvals: { required, given: approvals.map(({ by, at, start }) => ({ by, at, start })) },
-    }),
     run,
   };
 }
@@ -218,24 +202,6 @@ function toStartOption({ fromAt, toAt }: TimeWindow, lang: Language): StartOptio
   const day = { weekday: "short", month: "short", day: "numeric" } as const;
   const from = new Intl.DateTimeFormat(locale, { ...day, ...time }).format(fromAt);
   return { id: String(fromAt), label: `${from}–${new Intl.DateTimeFormat(locale, time).format(toAt)}` };
-}
-
-/** Returns the expired certificates of the scan that the plan does not replace. A later scan says nothing about an old plan. */
-function listStillExpired(plan: PlanRecord, scan: ScanResult): readonly ScannedCertificate[] {
-  if (findOpenPlan({ plan }) === null && plan.state !== "running") return [];
-  const { authorities } = plan.summary;
-  return [
-    ...listReported(scan, "authority-expired", ["critical"]).filter(
-      ({ name }) => !authorities.includes(name),
-    ),
-    // A copy is updated with its original, and a kubelet requests its own certificate.
-    ...listExpiredLeaves(scan).filter(
-      (leaf) =>
-        leaf.management !== "copy" &&
-        leaf.management !== "kubelet" &&
-        !replacesCertificate(plan.summary, leaf),
-    ),
-  ];
 }
 
 function describeStillExpired(plan: PlanRecord, scan: ScanResult, lang: Language): PlanView["staysExpired"] {

@@ -4,9 +4,11 @@ import { serveMessages } from "../../report/text/checks/cluster-status-text.ts";
 import type { ClusterRecord, RunRecord } from "../model/records.ts";
 import { findSuccessor } from "../policy/runs.ts";
 import type { RunRow } from "./documents.ts";
+import { toPendingFollowUp } from "./pending-changes.ts";
 
-export function toRunRow(record: Pick<ClusterRecord, "runs">, run: RunRecord, lang: Language): RunRow {
-  const { order, state, inferredState, progress, endedAt } = run;
+export function toRunRow(record: ClusterRecord, run: RunRecord, lang: Language): RunRow {
+  const { order, state, inferredState, progress, endedAt, stoppedBy } = run;
+  const pending = record.followUp?.run === order.key && toPendingFollowUp(record, lang);
   return {
     id: order.key,
     journalId: progress.journalId,
@@ -16,6 +18,9 @@ export function toRunRow(record: Pick<ClusterRecord, "runs">, run: RunRecord, la
     ...(progress.isPaused && { isPaused: true }),
     title: runTitle(run, lang),
     by: order.by,
+    ...(order.approvers && { approvers: order.approvers }),
+    ...(stoppedBy !== undefined && (state === "stopped" || state === "cancelled") && { stoppedBy }),
+    ...(pending && { pending }),
     startedAt: order.startedAt,
     endedAt,
     after: findSuccessor(record, run)?.order.key ?? null,

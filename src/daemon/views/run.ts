@@ -14,9 +14,12 @@ import { planId } from "../model/plan-id.ts";
 import type { PlanSummary } from "../model/plan-summary.ts";
 import type { ClusterRecord, RunRecord } from "../model/records.ts";
 import { listStageOutcomes, findDependants, findTraits } from "../model/run.ts";
+import { countRequiredApprovals } from "../policy/authorization.ts";
+import { findRollbackRisk, type RollbackRisk } from "../policy/follow-ups.ts";
 import { hasFinalState } from "../policy/journals.ts";
 import { canRollBack, findJournalToUndo } from "../policy/runs.ts";
 import type { RunView } from "./documents.ts";
+import { withoutBypasses } from "./guarded-commands.ts";
 import { toRunRow } from "./run-row.ts";
 import {
   buildTable,
@@ -29,7 +32,8 @@ import {
 } from "./run-table.ts";
 
 export interface RunDetails {
-  readonly record: Pick<ClusterRecord, "runs">;
+  readonly record: ClusterRecord;
+  readonly now: number;
   readonly run: RunRecord;
   /** Null for a rollback, and for a resumed run that was started from the command line. */
   readonly plan: PlanSummary | null;
@@ -41,6 +45,7 @@ export function toRunView(details: RunDetails, lang: Language): RunView {
   const { order, process } = run;
   const dependants = findDependants(details.output.lines);
   const trustsOldKeys = findTraits(order)?.rollback === "trusts-old-keys";
+  const risk = findRollbackRisk(record, run, details.now);
   const row = toRunRow(record, run, lang);
   const tool = toolCommand(["-f", order.path]);
   const isRunning = row.state === "running";
@@ -49,7 +54,9 @@ export function toRunView(details: RunDetails, lang: Language): RunView {
     plan: order.plan === null ? null : planId({ cluster: order.cluster, digest: order.plan }),
     ...describeProgress(details, lang),
     log: renderLog(details, lang).map((entry) => ({ ...entry, label: phaseName(entry.phase) })),
-    ...(row.after === null ? describeNextSteps(details, lang) : { next: [], actions: [] }),
+    ...(row.after === null && row.state !== "cancelled"
+      ? withoutBypasses(record, describeNextSteps(details, lang))
+      : { next: [], actions: [] }),
     canStop: isRunning,
     stop: isRunning && process !== null && !run.isStopRequested ? `kill -INT ${process.pid}` : null,
     host: process?.host ?? null,
@@ -57,9 +64,16 @@ export function toRunView(details: RunDetails, lang: Language): RunView {
     undo: canRollBack(record, run)
       ? tool(`rollback ${findJournalToUndo(run) ?? ""}${trustsOldKeys ? " --trust-old-keys" : ""}`)
       : null,
-    ...(trustsOldKeys && { undoRisk: serveMessages(lang).operation.rollback["trusts-old-keys"] }),
+    ...(risk && { undoRisk: describeRollbackRisk(risk, lang) }),
+    requiredApprovals: countRequiredApprovals(record.file),
     ...(dependants && { dependants: dependants.map(({ name, text }) => ({ name, text: text[lang] })) }),
   };
+}
+
+function describeRollbackRisk(risk: RollbackRisk, lang: Language): string {
+  const { operation, run } = serveMessages(lang);
+  if (risk.code === "restores-expired") return run.restoresExpired(risk.names, risk.isOutage);
+  return risk.code === "reverts-repair" ? run.revertsRepair : operation.rollback[risk.code];
 }
 
 function wasRefused({ run: { progress }, output }: RunDetails): boolean {
@@ -77,6 +91,7 @@ function describeProgress(
   if (
     plan === null ||
     wasRefused(details) ||
+    run.state === "cancelled" ||
     run.inferredState !== null ||
     (run.isLost && hasFinalState(run))
   )
@@ -140,7 +155,8 @@ function renderLog({ run, plan, output: { lines } }: RunDetails, lang: Language)
     nodeDirectory: clusterStateDirectory(plan?.cluster ?? run.order.cluster),
   });
   const messages = serveMessages(lang).run;
-  const hasOutcome = run.progress.hasResult || run.progress.errorCodes.length > 0;
+  const hasOutcome =
+    run.state === "cancelled" || run.progress.hasResult || run.progress.errorCodes.length > 0;
   const entries = lines.flatMap((line) => {
     const { at } = line;
     if ("error" in line) return [{ at, phase: "failed", text: line.error.message[lang] }];

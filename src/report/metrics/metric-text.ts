@@ -42,6 +42,8 @@ export const metricHelp = {
   perennial_run_started_timestamp_seconds: "Start time of the cluster's latest run, as a Unix timestamp",
   perennial_plan_latest_start_timestamp_seconds:
     "Time by which a plan that is awaiting approval must start to prevent expiry, as a Unix timestamp",
+  perennial_renewal_scheduled:
+    "1 if all of the cluster's expiring certificates are scheduled to be renewed in time",
   perennial_cluster_status: "Status of the cluster, as shown in the dashboard",
   perennial_cluster_info: "Path of the cluster file, quoted for a shell",
   perennial_cluster_labels: "Labels of the cluster, each with the prefix label_",

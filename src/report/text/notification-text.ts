@@ -12,6 +12,9 @@ const en = {
   },
   withProblem: (problem: string, outcome: string) => `${problem.replace(/\.$/, "")}. ${outcome}`,
   withCause: (title: string, cause: string) => `${title}. Cause: ${cause}`,
+  approvalNeeded: (title: string) => `Another approval is needed: ${title}`,
+  approvals: (count: number, required: number, names: readonly string[]) =>
+    `${count} of ${required} approvals (${names.join(", ")}).`,
   test: "This is a test message. No action is needed.",
   accepted: (receiver: string) => `${receiver}: test message accepted`,
   failed: (receiver: string, error: string) => `${receiver}: failed to send the test message: ${error}`,
@@ -29,6 +32,8 @@ const zh: typeof en = {
   },
   withProblem: (problem, outcome) => `${problem.replace(/。$/, "")}。${outcome}`,
   withCause: (title, cause) => `${title}。原因：${cause}`,
+  approvalNeeded: (title) => `还需其他用户批准：${title}`,
+  approvals: (count, required, names) => `已批准 ${count}/${required}（${names.join("、")}）。`,
   test: "这是一条测试消息，无需处理。",
   accepted: (receiver) => `${receiver}：测试消息已被接收`,
   failed: (receiver, error) => `${receiver}：测试消息发送失败：${error}`,

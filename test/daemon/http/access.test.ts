@@ -207,9 +207,10 @@ describe("an API token", () => {
     await b.refresh();
     expect(await read(b.client(headers))).toBe(401);
     expect(
-      (await root.json<HistoryPage>("/api/history")).entries.slice(0, 2).map(({ text }) => text),
+      (await root.json<HistoryPage>("/api/history")).entries.slice(0, 3).map(({ text }) => text),
     ).toEqual([
       "root revoked the API token ci (viewer, env=staging).",
+      "mixed (token ci) tried to start a scan: this action requires the role approver.",
       "mixed created the API token ci (viewer, env=staging).",
     ]);
     expect(await (await stage.get("/api/history")).text()).not.toContain("API token");

@@ -108,15 +108,15 @@ describe("changes", () => {
     ["createPlan", "clusters", "plan", 201, "id"],
     ["resumeRun", "clusters", "resume", 201, "id"],
     ["stopRun", "runs", "stop", 202, undefined],
-    ["rollBackRun", "runs", "undo", 202, undefined],
+    ["rollBackRun", "runs", "undo", 202, "id"],
   ] as const)("reach %s", async (operation, kind, action, status, result) => {
     const fleet = await startFleet();
     const id = kind === "runs" ? (await startRun(fleet)).run : "pay-prod";
     const spy = vi.spyOn(fleet.service, operation).mockResolvedValue(result);
     const server = await startServer(fleet, { webConfig: writeWebConfig(users) });
     expect((await server.client(basic("root")).send(`/api/${kind}/${id}/${action}`)).status).toBe(status);
-    const isRiskAllowed = operation === "rollBackRun" ? [false] : [];
-    expect(spy.mock.calls).toMatchObject([[id, { user: "root" }, ...isRiskAllowed]]);
+    const flags = operation === "rollBackRun" || operation === "createPlan" ? [false] : [];
+    expect(spy.mock.calls).toMatchObject([[id, { user: "root" }, ...flags]]);
   });
 
   it("need a valid JSON body", async () => {

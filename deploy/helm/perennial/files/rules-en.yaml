@@ -3,7 +3,7 @@ groups:
   - name: perennial
     rules:
       - alert: CertificateRenewal
-        expr: x509_cert_not_after{found_in=""} - time() < 28 * 86400 >= 14 * 86400
+        expr: x509_cert_not_after{found_in=""} - time() < 28 * 86400 >= 14 * 86400 unless on (cluster) perennial_renewal_scheduled
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -190,20 +190,20 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The plan for cluster {{ $labels.cluster }} must start {{ if gt $value 0.0 }}within {{ $value | humanizeDuration }}{{ else }}immediately{{ end }}"
-          description: "The plan is not approved, and certificates will expire unless it runs. Approve it on the dashboard, or run:\nperennial renew{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+          description: "The plan is not approved, and certificates will expire unless it runs. Approve it on the dashboard. To list the certificates, run:\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialRunFailed
         expr: max without (instance, pod) (perennial_run{state=~"failed|stopped"}) == 1
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "Run {{ $labels.run }} ({{ $labels.cluster }}) failed or was interrupted"
-          description: "The dashboard shows the incomplete steps. To resume, run:\nperennial resume{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}\nTo roll back, run:\nperennial rollback{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+          summary: "The latest run of cluster {{ $labels.cluster }} failed or was interrupted"
+          description: "Open the run on the dashboard to see the cause, and to resume it or roll it back. To list the runs, run:\nperennial runs list{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialRunSlow
         expr: time() - max without (instance, pod) (perennial_run_started_timestamp_seconds and ignoring (state) perennial_run{state="running"}) > 2 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Run {{ $labels.run }} ({{ $labels.cluster }}) has been in progress for more than two hours"
+          summary: "The run of cluster {{ $labels.cluster }} has been in progress for more than two hours"
           description: "The dashboard shows the current step. To list the runs, run:\nperennial runs list{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialLockHeld
         expr: time() - min without (instance, pod) (perennial_lock_timestamp_seconds) > 6 * 3600

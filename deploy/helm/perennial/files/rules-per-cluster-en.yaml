@@ -119,14 +119,14 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "Run {{ $labels.run }} ({{ $labels.cluster }}) failed or was interrupted"
-          description: "The dashboard shows the incomplete steps. To resume, run:\nperennial resume{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}\nTo roll back, run:\nperennial rollback{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+          summary: "The latest run of cluster {{ $labels.cluster }} failed or was interrupted"
+          description: "Open the run on the dashboard to see the cause, and to resume it or roll it back. To list the runs, run:\nperennial runs list{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialRunSlow
         expr: time() - max without (instance, pod) (perennial_run_started_timestamp_seconds and ignoring (state) perennial_run{state="running"}) > 2 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Run {{ $labels.run }} ({{ $labels.cluster }}) has been in progress for more than two hours"
+          summary: "The run of cluster {{ $labels.cluster }} has been in progress for more than two hours"
           description: "The dashboard shows the current step. To list the runs, run:\nperennial runs list{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialRenewalsPaused
         expr: max by (cluster) (perennial_automatic_renewals_paused) == 1
@@ -150,7 +150,7 @@ groups:
           summary: "A certificate of cluster {{ $labels.cluster }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}"
           description: "For details and next steps, run:\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: CertificateRenewal
-        expr: min by (cluster) (x509_cert_not_after{found_in=""} - time() < 28 * 86400 >= 14 * 86400) unless on (cluster) ALERTS{alertstate="firing",alertname=~"PerennialClusterDown|MspiderHostedKubeAPICertExpiration|CertificateExpiration"}
+        expr: min by (cluster) (x509_cert_not_after{found_in=""} - time() < 28 * 86400 >= 14 * 86400 unless on (cluster) perennial_renewal_scheduled) unless on (cluster) ALERTS{alertstate="firing",alertname=~"PerennialClusterDown|MspiderHostedKubeAPICertExpiration|CertificateExpiration"}
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -162,7 +162,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The plan for cluster {{ $labels.cluster }} must start {{ if gt $value 0.0 }}within {{ $value | humanizeDuration }}{{ else }}immediately{{ end }}"
-          description: "The plan is not approved, and certificates will expire unless it runs. Approve it on the dashboard, or run:\nperennial renew{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+          description: "The plan is not approved, and certificates will expire unless it runs. Approve it on the dashboard. To list the certificates, run:\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialBackendFailing
         expr: max by (cluster, backend) (perennial_caller_failing{effect!~"none|policy-skipped"}) == 1 unless on (cluster) ALERTS{alertstate="firing",alertname=~"PerennialClusterDown"}
         for: 5m

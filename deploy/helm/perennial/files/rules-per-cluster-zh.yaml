@@ -119,14 +119,14 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "运行 {{ $labels.run }} ({{ $labels.cluster }}) 失败或被中断"
-          description: "未完成的步骤见仪表板。继续：\nperennial resume{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}\n回滚：\nperennial rollback{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+          summary: "集群 {{ $labels.cluster }} 最近一次运行失败或被中断"
+          description: "请在仪表板上打开该运行，查看原因，并继续或回滚。列出运行：\nperennial runs list{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialRunSlow
         expr: time() - max without (instance, pod) (perennial_run_started_timestamp_seconds and ignoring (state) perennial_run{state="running"}) > 2 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "运行 {{ $labels.run }} ({{ $labels.cluster }}) 已持续两个多小时"
+          summary: "集群 {{ $labels.cluster }} 的运行已持续两个多小时"
           description: "当前步骤见仪表板。列出运行：\nperennial runs list{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialRenewalsPaused
         expr: max by (cluster) (perennial_automatic_renewals_paused) == 1
@@ -150,7 +150,7 @@ groups:
           summary: "集群 {{ $labels.cluster }} 有证书{{ if gt $value 0.0 }}将在 {{ $value | humanizeDuration }} 后过期{{ else }}已过期{{ end }}"
           description: "查看详情和后续步骤：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: CertificateRenewal
-        expr: min by (cluster) (x509_cert_not_after{found_in=""} - time() < 28 * 86400 >= 14 * 86400) unless on (cluster) ALERTS{alertstate="firing",alertname=~"PerennialClusterDown|MspiderHostedKubeAPICertExpiration|CertificateExpiration"}
+        expr: min by (cluster) (x509_cert_not_after{found_in=""} - time() < 28 * 86400 >= 14 * 86400 unless on (cluster) perennial_renewal_scheduled) unless on (cluster) ALERTS{alertstate="firing",alertname=~"PerennialClusterDown|MspiderHostedKubeAPICertExpiration|CertificateExpiration"}
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -162,7 +162,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.cluster }} 的计划必须{{ if gt $value 0.0 }}在 {{ $value | humanizeDuration }} 内{{ else }}立即{{ end }}开始"
-          description: "该计划尚未批准，不执行则证书将过期。请在仪表板上批准，或执行：\nperennial renew{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+          description: "该计划尚未批准，不执行则证书将过期。请在仪表板上批准。列出证书：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialBackendFailing
         expr: max by (cluster, backend) (perennial_caller_failing{effect!~"none|policy-skipped"}) == 1 unless on (cluster) ALERTS{alertstate="firing",alertname=~"PerennialClusterDown"}
         for: 5m

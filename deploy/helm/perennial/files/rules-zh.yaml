@@ -3,7 +3,7 @@ groups:
   - name: perennial
     rules:
       - alert: CertificateRenewal
-        expr: x509_cert_not_after{found_in=""} - time() < 28 * 86400 >= 14 * 86400
+        expr: x509_cert_not_after{found_in=""} - time() < 28 * 86400 >= 14 * 86400 unless on (cluster) perennial_renewal_scheduled
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -190,20 +190,20 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.cluster }} 的计划必须{{ if gt $value 0.0 }}在 {{ $value | humanizeDuration }} 内{{ else }}立即{{ end }}开始"
-          description: "该计划尚未批准，不执行则证书将过期。请在仪表板上批准，或执行：\nperennial renew{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+          description: "该计划尚未批准，不执行则证书将过期。请在仪表板上批准。列出证书：\nperennial check{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialRunFailed
         expr: max without (instance, pod) (perennial_run{state=~"failed|stopped"}) == 1
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "运行 {{ $labels.run }} ({{ $labels.cluster }}) 失败或被中断"
-          description: "未完成的步骤见仪表板。继续：\nperennial resume{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}\n回滚：\nperennial rollback{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
+          summary: "集群 {{ $labels.cluster }} 最近一次运行失败或被中断"
+          description: "请在仪表板上打开该运行，查看原因，并继续或回滚。列出运行：\nperennial runs list{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialRunSlow
         expr: time() - max without (instance, pod) (perennial_run_started_timestamp_seconds and ignoring (state) perennial_run{state="running"}) > 2 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "运行 {{ $labels.run }} ({{ $labels.cluster }}) 已持续两个多小时"
+          summary: "集群 {{ $labels.cluster }} 的运行已持续两个多小时"
           description: "当前步骤见仪表板。列出运行：\nperennial runs list{{ with printf \"perennial_cluster_info{cluster=%q}\" $labels.cluster | query }} -f {{ first . | label \"quoted_path\" }}{{ end }}"
       - alert: PerennialLockHeld
         expr: time() - min without (instance, pod) (perennial_lock_timestamp_seconds) > 6 * 3600

@@ -45,7 +45,7 @@ export interface ServeOptions extends SettingsOptions {
   readonly printRules?: string | true;
 }
 
-type Backends = Omit<DaemonOptions, "settings" | "clock" | "random" | "log">;
+type Backends = Omit<DaemonOptions, "settings" | "hasRole" | "clock" | "random" | "log">;
 
 export async function runServe(
   directory: string | undefined,
@@ -73,8 +73,8 @@ export async function runServe(
       simulated === undefined
         ? realBackends({ directory, state, log }, options)
         : simulatedBackends(simulated, io);
-    const start = (): Promise<Daemon> =>
-      startDaemon({ ...backends, settings, notify, clock: machineClock, random: Math.random, log });
+    const start = (hasRole: DaemonOptions["hasRole"]): Promise<Daemon> =>
+      startDaemon({ ...backends, settings, hasRole, notify, clock: machineClock, random: Math.random, log });
     const { service: daemon, ...http } = await startHttp(start, {
       listen: options.listen,
       page: dashboardDirectory(),

@@ -111,6 +111,12 @@ export const clusterViewSchema = describe(
     look: text("The command that scans the cluster."),
     findings: describe(v.array(shownFindingSchema), "The findings of the last scan, most urgent first."),
     authorities: v.array(shownAuthoritySchema),
+    earlyRenewal: v.exactOptional(
+      describe(
+        v.object({ plan: optionalText("The id of the open plan; null if it has to be created first.") }),
+        "Set if the cluster needs no renewal approved, but can be renewed early.",
+      ),
+    ),
     operations: v.exactOptional(operationsViewSchema),
     inCluster: v.exactOptional(inClusterViewSchema),
   }),

@@ -1,5 +1,6 @@
 // The schema of the overview of all clusters.
 import * as v from "valibot";
+import { pendingChangeSchema } from "./approvals.ts";
 import {
   clusterStatusSchema,
   count,
@@ -11,6 +12,7 @@ import {
   texts,
   timestamp,
 } from "./common.ts";
+import { operationRequestSchema } from "./operation.ts";
 
 export const expiryMarkSchema = describe(
   v.object({
@@ -51,10 +53,30 @@ export const clusterRowSchema = describe(
         "Set if the scan found no problem, but could not check everything. `status` is then `unreachable` if that needs attention, and otherwise `healthy`.",
       ),
     ),
+    isCritical: v.exactOptional(
+      describe(
+        v.literal(true),
+        "Set if the control plane works, but there is a critical problem inside the cluster, such as a webhook that rejects requests.",
+      ),
+    ),
+    effect: text("The effect on the cluster, in one sentence."),
+    note: text("The cause of the effect or the state of its plan, in brief; may be empty."),
     headline: text("The reason for the status, in one sentence."),
     detail: text("The consequence or further explanation; may be empty."),
-    command: optionalText("The command for the next step."),
+    command: optionalText(
+      "The command for the next step; null if it would bypass a rejection or a second approver.",
+    ),
     action: v.nullable(clusterActionSchema),
+    operation: v.exactOptional(
+      describe(
+        v.object({
+          request: operationRequestSchema,
+          plan: optionalText("The id of its open plan; null if it has to be created first."),
+        }),
+        "A repair or CSR approval that is more urgent than `action`.",
+      ),
+    ),
+    pending: v.exactOptional(v.array(pendingChangeSchema)),
     marks: describe(v.array(expiryMarkSchema), "The expiry dates, earliest first."),
     readAt: optionalTimestamp("The time of the last successful scan; null before the first."),
     failures: v.exactOptional(

@@ -1,5 +1,6 @@
 // The schemas of plans and approvals.
 import * as v from "valibot";
+import { approvalsSchema } from "./approvals.ts";
 import {
   describe,
   flag,
@@ -9,7 +10,6 @@ import {
   text,
   texts,
   timestamp,
-  count,
 } from "./common.ts";
 import { dependantsSchema, operationNameSchema } from "./operation.ts";
 
@@ -28,6 +28,7 @@ const rowEntries = {
   api: text("How the run affects the Kubernetes API."),
   madeAt: timestamp("When the plan was created."),
   latestStart: optionalTimestamp("The latest start that prevents an expiry; null if there is none."),
+  approvals: v.exactOptional(approvalsSchema),
 };
 
 export const planRowSchema = describe(v.object(rowEntries), "The summary of a plan.");
@@ -70,21 +71,6 @@ export const planViewSchema = describe(
     ),
     dependants: v.exactOptional(dependantsSchema),
     needsAdmin: v.exactOptional(flag("True if only an administrator can approve the plan.")),
-    approvals: v.exactOptional(
-      describe(
-        v.object({
-          required: count("The number of different users who must approve the same start."),
-          given: v.array(
-            v.object({
-              by: v.string(),
-              at: timestamp("When the user approved."),
-              start: text("The approved start."),
-            }),
-          ),
-        }),
-        "Absent if one approval is enough.",
-      ),
-    ),
     starts: v.array(startOptionSchema),
     mustAllow: optionalText("A risk that the approval has to accept with `allowed`; null if there is none."),
     printed: text("The plan as the command line prints it."),

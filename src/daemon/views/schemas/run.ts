@@ -1,5 +1,6 @@
 // The schemas of runs.
 import * as v from "valibot";
+import { pendingChangeSchema } from "./approvals.ts";
 import {
   count,
   describe,
@@ -13,16 +14,18 @@ import {
 } from "./common.ts";
 import { dependantsSchema } from "./operation.ts";
 
+export const runStateSchema = describe(
+  v.picklist(["running", "succeeded", "rolled-back", "stopped", "ended", "failed", "cancelled"]),
+  "`running` includes queued runs. `stopped` means interrupted. `ended` means that the run ended outside the daemon. `cancelled` means that a user stopped it before it changed anything.",
+);
+
 const rowEntries = {
   id: text("The id of the run in this API and in the metrics."),
   journalId: optionalText(
     "The id of the run's journal, which `perennial runs show` and `perennial rollback` accept; null if the run has not started.",
   ),
   cluster: text("The id of the cluster."),
-  state: describe(
-    v.picklist(["running", "succeeded", "rolled-back", "stopped", "ended", "failed"]),
-    "`running` includes queued runs. `stopped` means interrupted. `ended` means that the run ended outside the daemon.",
-  ),
+  state: runStateSchema,
   isIncomplete: v.exactOptional(
     describe(v.literal(true), "Set if the run succeeded on the nodes, but did not change all API objects."),
   ),
@@ -31,6 +34,9 @@ const rowEntries = {
   ),
   title: text("What the run does."),
   by: text("The user who started it; `perennial` for an automatic run."),
+  approvers: v.exactOptional(texts("The users who approved it, if there are several.")),
+  stoppedBy: v.exactOptional(text("The user who stopped it.")),
+  pending: v.exactOptional(pendingChangeSchema),
   startedAt: timestamp("When the run was queued."),
   endedAt: optionalTimestamp("When the run ended."),
   after: optionalText("The id of the run that resumed this one or rolled it back."),
@@ -95,7 +101,12 @@ export const runViewSchema = describe(
     ),
     resume: optionalText("The command that resumes the run; null unless it was interrupted."),
     dependants: v.exactOptional(dependantsSchema),
-    undoRisk: v.exactOptional(text("A risk that a rollback has to accept with `allowed=true`.")),
+    requiredApprovals: count("The number of different users who must request a rollback."),
+    undoRisk: v.exactOptional(
+      text(
+        "What a rollback would break. The request has to accept it with `allowed=true` for a finished rotation, or if several approvals are required.",
+      ),
+    ),
     undo: optionalText("The command that rolls the run back; null if that is not possible."),
   }),
   "The details of a run.",

@@ -33,7 +33,7 @@ const requestAdvisers: Readonly<Record<RequestFault, (detail: string) => readonl
 const stateAdvisers: Readonly<Record<RequestConflict, (path: string) => Action>> = {
   answered: () => note("reopen-plans"),
   "plan-ambiguous": () => note("use-plan-id"),
-  "nothing-due": (path) => run("renew-anyway", toolCommand(["-f", path])("renew --all")),
+  "nothing-due": () => note("renew-early"),
   "nothing-to-do": (path) => run("verify-all", toolCommand(["-f", path])("verify")),
   "already-approved": () => note("ask-other-approver"),
   "risk-not-accepted": () => note("accept-risk"),
@@ -41,6 +41,8 @@ const stateAdvisers: Readonly<Record<RequestConflict, (path: string) => Action>>
   "no-such-start": () => note("choose-start"),
   "run-over": () => note("open-run-page"),
   "nothing-open": () => note("reload-last-run"),
+  "nothing-pending": () => note("reload-last-run"),
+  "file-invalid": () => note("fix-cluster-file"),
   "nothing-paused": () => note("reload-last-run"),
   "scan-only": (path) => run("verify-all", toolCommand(["-f", path])("verify")),
   "plan-pending": () => note("check-replicas"),

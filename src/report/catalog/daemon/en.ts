@@ -29,12 +29,14 @@ const notNow: Readonly<Record<RequestConflict, (detail: string) => string>> = {
     `this ID is a plan digest (hash), and several clusters have a plan with that digest: ${detail}`,
   "nothing-due": (detail) => `no certificate of cluster ${detail} is due for renewal`,
   "nothing-to-do": (detail) => `the operation would change nothing in cluster ${detail}`,
-  "already-approved": (detail) => `${detail} has already approved this plan`,
+  "already-approved": (detail) => `${detail} has already approved this change`,
   "risk-not-accepted": () => "the request does not accept the risk of this change",
   "not-allowed": () => "this plan stops etcd and the API server, but the approval does not allow an outage",
   "no-such-start": (detail) => `${detail} is not an available start time for this plan`,
   "run-over": (detail) => `run ${detail} has already finished`,
   "nothing-open": (detail) => `${detail} has no interrupted run`,
+  "nothing-pending": (detail) => `no request to resume or roll back a run of ${detail} is awaiting approval`,
+  "file-invalid": (detail) => `no run can start, because the file of cluster ${detail} is invalid`,
   "nothing-paused": (detail) => `no failed run of cluster ${detail} is pausing automatic renewals`,
   "scan-only": (detail) =>
     `the daemon cannot renew the control plane of cluster ${detail}, because its cluster file has only a kubeconfig`,
@@ -100,15 +102,16 @@ export const daemonWords = {
         "reopen-plans": "open the list of plans again; nothing was changed",
         "use-plan-id":
           "open the plan from the page of its cluster, or take its id from GET /api/plans; nothing was changed",
-        "renew-anyway":
-          "the cluster page shows the expiry dates; to renew certificates that are not yet due for renewal",
+        "renew-early":
+          "to renew the certificates anyway, select Renew early on the cluster's page; in a script, add ?early=true",
         "allow-outage":
           "on the plan's page, select the checkbox that allows etcd and the API server to be unavailable, or choose a time at which the Kubernetes API is not needed",
         "choose-start": "reload the page and choose one of the start times that it shows",
         "open-run-page": "the run's page shows the result and how to roll the run back",
         "reload-last-run": "reload the page to see the result of the last run",
-        "ask-other-approver": "ask another user to approve the same start time",
+        "ask-other-approver": "ask another user to approve it; for a plan, the start time must be the same",
         "accept-risk": "read the warning in the dashboard and confirm it; in a script, set allowed to true",
+        "fix-cluster-file": "correct the error that the cluster's page shows, and try again",
         "await-run": "wait until the run in progress finishes, or stop that run on its page in the dashboard",
         "check-replicas":
           "check that a daemon whose --selector matches this cluster is running; the plan appears when that daemon has created it",

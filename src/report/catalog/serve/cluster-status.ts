@@ -1,11 +1,22 @@
 // The reasons and details of a cluster's status, which the daemon derives and the messages describe.
+import type { CallEffect } from "../../../core/model/cluster/in-cluster.ts";
 import type { OperationRequest } from "../../../core/model/plan/operation-request.ts";
 import type { Language } from "../../language.ts";
 
+export interface ExpiringCertificates {
+  readonly count: number;
+  /** The number of copies, which `count` does not include. */
+  readonly copies?: number;
+  /** The first expiry. */
+  readonly at: number;
+  /** Set if some expire after the day of `at`. */
+  readonly hasLater?: true;
+}
+
 /** The main reason for a cluster's status. Timestamps are in ms since the epoch. `isPartial` is set if the scan has optional gaps. */
 export type ClusterStatusReason =
-  /** Stored certificates have expired. `hasLater` is set if some expired after the day of `at`. */
-  | { readonly code: "ended"; readonly count: number; readonly at: number; readonly hasLater?: true }
+  /** Stored certificates have expired. */
+  | ({ readonly code: "ended" } & ExpiringCertificates)
   | { readonly code: "authority-ended"; readonly name: string; readonly at: number }
   | { readonly code: "served-ended"; readonly subject: string; readonly node: string; readonly at: number }
   | { readonly code: "process-down"; readonly names: readonly string[] }
@@ -18,9 +29,9 @@ export type ClusterStatusReason =
   /** Objects in the API or running pods hold an outdated certificate. */
   | { readonly code: "api-outdated" }
   /** The control plane is healthy, but webhooks, aggregated APIs or other certificates inside the cluster need attention. */
-  | { readonly code: "in-cluster"; readonly count: number }
+  | { readonly code: "in-cluster"; readonly count: number; readonly effect?: CallEffect }
   | { readonly code: "broken"; readonly count: number; readonly name: string }
-  | { readonly code: "ends"; readonly count: number; readonly at: number; readonly hasLater?: true }
+  | ({ readonly code: "ends" } & ExpiringCertificates)
   | { readonly code: "authority-ends"; readonly name: string; readonly at: number }
   | { readonly code: "held"; readonly by: string; readonly since: number }
   | { readonly code: "renewing"; readonly done: number; readonly nodes: number }
@@ -62,6 +73,8 @@ export type ClusterStatusDetail =
   /** Why no plan can be made. */
   | { readonly code: "no-plan"; readonly text: Readonly<Record<Language, string>> }
   | { readonly code: "once-more" }
+  /** A user stopped the last run before it changed anything. `retryAt` is null unless the policy tries again. */
+  | { readonly code: "cancelled"; readonly by: string; readonly retryAt: number | null }
   /** Automatic renewal waits, because a user rolled back a run. */
   | { readonly code: "after-rollback"; readonly by: string; readonly until: number }
   /** The automatic renewal waits for other clusters. */
@@ -85,3 +98,13 @@ export type ClusterStatusDetail =
   | { readonly code: "rotation-open" }
   | { readonly code: "resume-or-undo" }
   | { readonly code: "run-first"; readonly run: string };
+
+export function rejectsNewPods({
+  operations,
+  resources,
+}: Extract<CallEffect, { readonly operations: unknown }>): boolean {
+  return (
+    operations.some((one) => one === "CREATE" || one === "*") &&
+    resources.some((one) => one === "pods" || one === "*")
+  );
+}

@@ -4,20 +4,26 @@ import type { OperationRequest } from "../../../core/model/plan/operation-reques
 import { localTime } from "../../local-time.ts";
 import type { MessagesOf } from "../types.ts";
 import type { ClusterStatusDetail, ClusterStatusReason } from "./cluster-status.ts";
+import { effectsEn } from "./effects-en.ts";
 
 const verdict = (isPartial = false): string => (isPartial ? "Partly checked." : "Healthy.");
 
 const certificates = (count: number): string => (count === 1 ? "1 certificate" : `${count} certificates`);
+
+const withCopies = (count: number, copies = 0): string =>
+  copies === 0
+    ? certificates(count)
+    : `${certificates(count)} and ${copies === 1 ? "1 copy" : `${copies} copies`}`;
 
 /** Returns the messages for status reasons. Times are formatted relative to `now`. */
 const reasons = (now: number): MessagesOf<ClusterStatusReason> => {
   const { day, moment, isToday } = localTime(now, "en");
   const when = (at: number): string => `${isToday(at) ? "at" : "on"} ${moment(at)}`;
   return {
-    ended: ({ count, at, hasLater }) =>
+    ended: ({ count, copies, at, hasLater }) =>
       hasLater
-        ? `${certificates(count)} have expired, the first ${when(at)}.`
-        : `${certificates(count)} expired ${when(at)}.`,
+        ? `${withCopies(count, copies)} have expired, the first ${when(at)}.`
+        : `${withCopies(count, copies)} expired ${when(at)}.`,
     "authority-ended": ({ name, at }) => `The CA ${name} expired ${when(at)}.`,
     "served-ended": ({ subject, node, at }) =>
       `${subject}${node === "" ? "" : ` on ${node}`} is serving a certificate that expired ${when(at)}.`,
@@ -32,16 +38,18 @@ const reasons = (now: number): MessagesOf<ClusterStatusReason> => {
         ? "1 copy of a certificate is out of date."
         : `${count} copies of certificates are out of date.`,
     "api-outdated": () => "Kubernetes API objects or running pods hold outdated certificates.",
-    "in-cluster": ({ count }) =>
-      `${count === 1 ? "1 problem" : `${count} problems`} with certificates inside the cluster.`,
+    "in-cluster": ({ count, effect }) =>
+      effect
+        ? effectsEn.requests(effect)
+        : `${count === 1 ? "1 problem" : `${count} problems`} with certificates inside the cluster.`,
     broken: ({ count, name }) =>
       count === 1
         ? `The certificate ${name} has a problem.`
         : `${count} certificates have problems, including ${name}.`,
-    ends: ({ count, at, hasLater }) =>
+    ends: ({ count, copies, at, hasLater }) =>
       hasLater
-        ? `${certificates(count)} expire soon, the first on ${day(at)}.`
-        : `${certificates(count)} ${count === 1 ? "expires" : "expire"} on ${day(at)}.`,
+        ? `${withCopies(count, copies)} expire soon, the first on ${day(at)}.`
+        : `${withCopies(count, copies)} ${count === 1 && !copies ? "expires" : "expire"} on ${day(at)}.`,
     "authority-ends": ({ name, at }) => `The CA ${name} expires on ${day(at)}.`,
     held: ({ by, since }) => `Locked by ${by} since ${moment(since)}.`,
     renewing: ({ done, nodes }) =>
@@ -88,6 +96,8 @@ const details = (now: number): MessagesOf<ClusterStatusDetail> => ({
     `${node} is unreachable, and was last read ${localTime(now, "en").moment(at)}.`,
   "after-rollback": ({ by, until }) =>
     `Automatic renewal is paused until ${localTime(now, "en").moment(until)}, because ${by} rolled back a run. To postpone it further, reject the plan.`,
+  cancelled: ({ by, retryAt }) =>
+    `The last run was cancelled by ${by}, and changed nothing.${retryAt === null ? "" : ` Automatic renewal is paused until ${localTime(now, "en").moment(retryAt)}.`}`,
   "once-more": () => "The last run failed. Automatic renewal is retried once, after at least an hour.",
   "run-failed": ({ failures }) =>
     `${failures === 1 ? "The last run" : `The last ${failures} runs`} failed. Fix the cause, then approve a plan.`,
@@ -106,10 +116,15 @@ export const serveEn = {
   asSentence: (text: string) => (text.endsWith(".") ? text : `${text}.`),
   alsoInCluster: (sentence: string) => `Also inside the cluster: ${sentence}`,
   runCommand: (place: string) => `Run the command ${place}.`,
+  joinSentences: (sentences: readonly string[]) => sentences.filter(Boolean).join(" "),
+  renewalScheduled: "no action is needed: the renewal is scheduled before the expiry",
+  effects: effectsEn,
   reasons,
   details,
   plan: {
     renew: (count: number, authorities: readonly string[]) => `Renew ${renewed(count, authorities)}`,
+    renewEarly: (count: number, authorities: readonly string[]) =>
+      `Renew ${renewed(count, authorities)} early`,
     restart: (names: readonly string[]) => `Restart ${joined(names)}`,
     update: (objects: number, workloads: number) => {
       const restart = `${workloads} ${workloads === 1 ? "workload" : "workloads"}`;
@@ -130,6 +145,7 @@ export const serveEn = {
       `${joined(names)} ${names.length === 1 ? "stays" : "stay"} expired after this run.`,
     seeFindings: "To see how to renew these certificates",
     lead: (nodes: readonly string[], order: "rolling" | "outage" | "alone") => {
+      if (nodes.length < 2) return `${joined(nodes)}.`;
       if (order === "rolling") return `${joined(nodes)}, one at a time. The etcd leader is last.`;
       return order === "outage"
         ? `${joined(nodes)}, all at once, because etcd has no quorum.`
@@ -171,6 +187,11 @@ export const serveEn = {
     update: "Update of certificate copies in the Kubernetes API",
     resume: "Resumption of an interrupted run",
     undo: (run: string) => `Rollback of run ${run}`,
+    followUps: { resume: "Resume the interrupted run", rollback: "Roll back a run" },
+    restoresExpired: (names: readonly string[], isOutage: boolean) =>
+      `A rollback ${isOutage ? "causes an outage of the control plane" : "breaks some connections"}, because it restores certificates that have expired: ${shortened(names)}.`,
+    revertsRepair:
+      "A rollback restores the state before the repair. Requests that were rejected then will be rejected again.",
     columns: {
       save: "back up",
       issue: "issue",
@@ -199,8 +220,8 @@ export const serveEn = {
     outputLimit: "the output exceeded the size limit",
   },
   /** The reason that is recorded in the journal of a run. */
-  reason: (by: string) =>
-    `perennial serve, ${by === "perennial" ? "automatic renewal" : `approved by ${by}`}`,
+  reason: (approvers: readonly string[]) =>
+    `perennial serve, ${approvers.join() === "perennial" ? "automatic renewal" : `approved by ${joined(approvers)}`}`,
   history: {
     statuses: {
       down: "down",
@@ -219,7 +240,9 @@ export const serveEn = {
       stopped: "interrupted",
       ended: "ended outside the daemon",
       failed: "failed",
+      cancelled: "cancelled",
     },
+    refusedOutcome: "refused",
     incomplete: "API updates incomplete",
     changed: (names: readonly string[], nodes: readonly string[]) =>
       `${shortened(names)} on ${joined(nodes)} changed, but not through this daemon.`,
@@ -232,8 +255,23 @@ export const serveEn = {
       `${by} rejected: ${title}${note === "" ? "" : ` (${note})`}.`,
     lapsed: (title: string, by: string, note: string) =>
       `The approval by ${by} is no longer valid, because the approved start time has passed, or the maintenance windows or required approvals changed: ${title}${note === "" ? "" : ` (${note})`}.`,
-    run: (title: string, by: string) =>
-      `${title}, ${by === "perennial" ? "started automatically" : `approved by ${by}`}.`,
+    run: (title: string, approvers: readonly string[], stoppedBy?: string) =>
+      `${title}, ${approvers.join() === "perennial" ? "started automatically" : `approved by ${joined(approvers)}`}${stoppedBy === undefined ? "" : `, stopped by ${stoppedBy}`}.`,
+    revoked: (by: string) =>
+      `The approval by ${by} no longer counts, because the user was removed or has lost the required role.`,
+    refused: (by: string, request: string, reason: string) => `${by} tried to ${request}: ${reason}.`,
+    requests: {
+      look: "start a scan",
+      plan: "create a plan",
+      approve: "approve a plan",
+      reject: "reject a plan",
+      reopen: "withdraw a rejection",
+      stop: "stop a run",
+      undo: "roll back a run",
+      resume: "resume a run",
+      continue: "acknowledge a failed run",
+      "reject-follow-up": "reject a request to resume or roll back a run",
+    },
     removed: "The cluster file was removed.",
     "token-created": (by: string, name: string, scope: string) =>
       `${by} created the API token ${name} (${scope}).`,
@@ -248,7 +286,8 @@ export const serveEn = {
         `${by} requested a plan${title === undefined ? "" : `: ${title}`}.`,
       stop: (by: string) => `${by} stopped a run.`,
       undo: (by: string) => `${by} requested a rollback.`,
-      resume: (by: string) => `${by} resumed a run.`,
+      resume: (by: string) => `${by} requested that a run be resumed.`,
+      "reject-follow-up": (by: string) => `${by} rejected the request to resume or roll back a run.`,
     },
   },
   /** The phases of plans for simulated clusters. */
@@ -256,6 +295,8 @@ export const serveEn = {
     "back-up": "back up the current files",
     issue: "issue the certificates in memory",
     stage: "stage the new files next to the old ones and verify them together",
+    swap: "replace the files",
+    restart: "restart the components",
     roll: "one node at a time: check, replace, restart, verify",
     "prove-live": "verify the served certificates, read from etcd, write to the API",
     printed: "Plan for a simulated cluster",
@@ -286,6 +327,8 @@ export const serveEn = {
       const list = more > 0 ? `${names.join(", ")} and ${more} more` : joined(names);
       return `${list} ${names.length + more === 1 ? "is" : "are"} down`;
     },
+    critical: (count: number) =>
+      `${count} ${count === 1 ? "cluster has" : "clusters have"} a critical problem`,
     due: (count: number, hasDown: boolean) =>
       `${count}${hasDown ? " more" : ` ${count === 1 ? "cluster" : "clusters"}`} ${count === 1 ? "needs" : "need"} attention`,
     unreachable: (count: number) => `${count} ${count === 1 ? "cluster is" : "clusters are"} unreachable`,

@@ -2,19 +2,23 @@
 import { dayMs } from "../../../core/model/duration.ts";
 import type { OperationRequest } from "../../../core/model/plan/operation-request.ts";
 import { localTime } from "../../local-time.ts";
+import { effectsZh } from "./effects-zh.ts";
 import type { serveEn } from "./en.ts";
 
 const verdict = (isPartial = false): string => (isPartial ? "仅完成部分检查。" : "集群健康。");
+
+const withCopies = (count: number, copies = 0): string =>
+  `${count} 张证书${copies === 0 ? "" : `和 ${copies} 份副本`}`;
 
 export const serveZh: typeof serveEn = {
   listening: (url) => `仪表板地址：${url}。按 Ctrl-C 停止守护进程，进行中的运行不受影响。`,
   reasons: (now) => {
     const { day, moment } = localTime(now, "zh");
     return {
-      ended: ({ count, at, hasLater }) =>
+      ended: ({ count, copies, at, hasLater }) =>
         hasLater
-          ? `${count} 张证书已过期，最早的一张于 ${moment(at)} 过期。`
-          : `${count} 张证书已于 ${moment(at)} 过期。`,
+          ? `${withCopies(count, copies)}已过期，最早的一张于 ${moment(at)} 过期。`
+          : `${withCopies(count, copies)}已于 ${moment(at)} 过期。`,
       "authority-ended": ({ name, at }) => `CA ${name} 已于 ${moment(at)} 过期。`,
       "served-ended": ({ subject, node, at }) =>
         `${node === "" ? "" : `${node} 的 `}${subject} 正在使用已于 ${moment(at)} 过期的证书。`,
@@ -25,13 +29,14 @@ export const serveZh: typeof serveEn = {
       "not-restarted": ({ names }) => `${names.join("、")} 仍在使用旧证书。`,
       "copies-differ": ({ count }) => `${count} 份证书副本不是最新的。`,
       "api-outdated": () => "API 中的对象或运行中的 Pod 持有过时的证书。",
-      "in-cluster": ({ count }) => `集群内的证书有 ${count} 个问题。`,
+      "in-cluster": ({ count, effect }) =>
+        effect ? effectsZh.requests(effect) : `集群内的证书有 ${count} 个问题。`,
       broken: ({ count, name }) =>
         count === 1 ? `证书 ${name} 有问题。` : `${count} 张证书有问题，包括 ${name}。`,
-      ends: ({ count, at, hasLater }) =>
+      ends: ({ count, copies, at, hasLater }) =>
         hasLater
-          ? `${count} 张证书即将到期，最早的一张于 ${day(at)}到期。`
-          : `${count} 张证书将于 ${day(at)}到期。`,
+          ? `${withCopies(count, copies)}即将到期，最早的一张于 ${day(at)}到期。`
+          : `${withCopies(count, copies)}将于 ${day(at)}到期。`,
       "authority-ends": ({ name, at }) => `CA ${name} 将于 ${day(at)}到期。`,
       held: ({ by, since }) => `${by} 自 ${moment(since)} 起持有该集群的锁。`,
       renewing: ({ done, nodes }) =>
@@ -74,6 +79,8 @@ export const serveZh: typeof serveEn = {
     "last-known": ({ node, at }) => `${node} 无法连接，上次读取于 ${localTime(now, "zh").moment(at)}。`,
     "after-rollback": ({ by, until }) =>
       `${by} 回滚了一次运行，自动续期暂停至 ${localTime(now, "zh").moment(until)}。如需继续推迟，请拒绝该计划。`,
+    cancelled: ({ by, retryAt }) =>
+      `${by} 取消了上次运行，未做任何更改。${retryAt === null ? "" : `自动续期暂停至 ${localTime(now, "zh").moment(retryAt)}。`}`,
     "once-more": () => "上次运行失败。自动续期将在至少一小时后重试一次。",
     "run-failed": ({ failures }) => `最近 ${failures} 次运行失败。请排除原因后再批准计划。`,
     paused: ({ failures }) => `最近 ${failures} 次运行失败。自动续期已暂停，批准计划后恢复。`,
@@ -86,8 +93,12 @@ export const serveZh: typeof serveEn = {
   asSentence: (text) => (text.endsWith("。") ? text : `${text}。`),
   alsoInCluster: (sentence) => `集群内另有问题：${sentence}`,
   runCommand: (place) => `请${place}执行该命令。`,
+  joinSentences: (sentences) => sentences.join(""),
+  renewalScheduled: "无需操作：已安排在过期之前续期",
+  effects: effectsZh,
   plan: {
     renew: (count, authorities) => `续期 ${renewed(count, authorities)}`,
+    renewEarly: (count, authorities) => `提前续期 ${renewed(count, authorities)}`,
     restart: (names) => `重启 ${names.join("、")}`,
     update: (objects, workloads) =>
       [
@@ -106,6 +117,7 @@ export const serveZh: typeof serveEn = {
     staysExpired: (names) => `本次运行后，${names.join("、")} 仍处于过期状态。`,
     seeFindings: "查看这些证书的续期方法",
     lead: (nodes, order) => {
+      if (nodes.length < 2) return `${nodes.join("")}。`;
       if (order === "rolling") return `依次处理 ${nodes.join("、")}，最后处理 etcd leader。`;
       return order === "outage"
         ? `${nodes.join("、")} 同时处理：etcd 已失去法定人数。`
@@ -137,6 +149,10 @@ export const serveZh: typeof serveEn = {
     update: "更新 Kubernetes API 中的证书副本",
     resume: "继续中断的运行",
     undo: (run) => `回滚运行 ${run}`,
+    followUps: { resume: "继续中断的运行", rollback: "回滚一次运行" },
+    restoresExpired: (names, isOutage) =>
+      `回滚会导致${isOutage ? "控制平面中断" : "部分连接失败"}，因为它会恢复已过期的证书：${names.slice(0, 4).join("、")}${names.length > 4 ? ` 等 ${names.length} 项` : ""}。`,
+    revertsRepair: "回滚会恢复修复之前的状态。当时被拒绝的请求将再次被拒绝。",
     columns: {
       save: "备份",
       issue: "签发",
@@ -161,7 +177,8 @@ export const serveZh: typeof serveEn = {
     timeout: (minutes) => `等待 ${minutes} 分钟后超时`,
     outputLimit: "输出超过大小上限",
   },
-  reason: (by) => `perennial serve，${by === "perennial" ? "自动续期" : `由 ${by} 批准`}`,
+  reason: (approvers) =>
+    `perennial serve，${approvers.join() === "perennial" ? "自动续期" : `由 ${approvers.join("、")} 批准`}`,
   history: {
     statuses: {
       down: "不可用",
@@ -180,7 +197,9 @@ export const serveZh: typeof serveEn = {
       stopped: "已中断",
       ended: "已在守护进程之外结束",
       failed: "失败",
+      cancelled: "已取消",
     },
+    refusedOutcome: "请求被拒",
     incomplete: "API 更新未完成",
     changed: (names, nodes) =>
       `${nodes.join("、")} 上的 ${names.slice(0, 4).join("、")}${names.length > 4 ? ` 等 ${names.length} 项` : ""}在本守护进程之外被更改。`,
@@ -191,7 +210,22 @@ export const serveZh: typeof serveEn = {
     rejected: (title, by, note) => `${by} 拒绝：${title}${note === "" ? "" : `（${note}）`}。`,
     lapsed: (title, by, note) =>
       `${by} 的批准已失效（批准的时间已过，或维护窗口、所需审批人数已更改）：${title}${note === "" ? "" : `（${note}）`}。`,
-    run: (title, by) => `${title}，${by === "perennial" ? "自动执行" : `由 ${by} 批准`}。`,
+    run: (title, approvers, stoppedBy) =>
+      `${title}，${approvers.join() === "perennial" ? "自动执行" : `由 ${approvers.join("、")} 批准`}${stoppedBy === undefined ? "" : `，由 ${stoppedBy} 停止`}。`,
+    revoked: (by) => `${by} 的批准不再有效：该用户已被删除，或已失去所需的角色。`,
+    refused: (by, request, reason) => `${by} 尝试${request}：${reason}。`,
+    requests: {
+      look: "扫描",
+      plan: "生成计划",
+      approve: "批准计划",
+      reject: "拒绝计划",
+      reopen: "撤回拒绝",
+      stop: "停止运行",
+      undo: "回滚运行",
+      resume: "继续运行",
+      continue: "确认失败的运行",
+      "reject-follow-up": "拒绝继续或回滚的请求",
+    },
     removed: "集群文件已删除。",
     "token-created": (by, name, scope) => `${by} 创建了 API 令牌 ${name}（${scope}）。`,
     "token-revoked": (by, name, scope) => `${by} 吊销了 API 令牌 ${name}（${scope}）。`,
@@ -202,13 +236,16 @@ export const serveZh: typeof serveEn = {
       plan: (by, title) => `${by} 请求生成计划${title === undefined ? "" : `：${title}`}。`,
       stop: (by) => `${by} 停止了一次运行。`,
       undo: (by) => `${by} 请求了回滚。`,
-      resume: (by) => `${by} 继续了中断的运行。`,
+      resume: (by) => `${by} 请求继续中断的运行。`,
+      "reject-follow-up": (by) => `${by} 拒绝了继续或回滚的请求。`,
     },
   },
   simulated: {
     "back-up": "备份当前文件",
     issue: "在内存中签发证书",
     stage: "在旧文件所在目录暂存新文件，并整体验证",
+    swap: "替换文件",
+    restart: "重启组件",
     roll: "逐个节点：检查、替换、重启、验证",
     "prove-live": "将实际使用的证书与计划对比，读取 etcd，写入 API",
     printed: "模拟集群的计划",
@@ -232,6 +269,7 @@ export const serveZh: typeof serveEn = {
     none: "还没有集群",
     healthy: (count) => (count === 1 ? "集群健康" : `${count} 个集群全部健康`),
     down: (names, more) => `${names.join("、")}${more > 0 ? ` 等 ${names.length + more} 个集群` : ""} 不可用`,
+    critical: (count) => `${count} 个集群有严重问题`,
     due: (count, hasDown) => (hasDown ? `另有 ${count} 个需要处理` : `${count} 个集群需要处理`),
     unreachable: (count) => `${count} 个集群无法连接`,
     running: (count) => `${count} 个集群正在更新`,

@@ -21,7 +21,9 @@ export const showDetails = { en: "For details and next steps, run:", zh: "查看
 export const showCause = { en: "To see the cause, run:", zh: "查看原因：" };
 
 /** These rules do not aggregate: Alertmanager routes and templates use the labels of the certificate. */
-export function listExpiryRules({ target }: RuleScope): readonly AlertRule[] {
+export function listExpiryRules({ target, hasReplicas }: RuleScope): readonly AlertRule[] {
+  // Only the daemon schedules renewals.
+  const unlessScheduled = hasReplicas ? " unless on (cluster) perennial_renewal_scheduled" : "";
   const listCertificates = [
     { en: `Location: ${location}`, zh: `位置：${location}` },
     { en: "To list the certificates and see how to renew them, run:", zh: "列出证书并查看续期方法：" },
@@ -30,7 +32,7 @@ export function listExpiryRules({ target }: RuleScope): readonly AlertRule[] {
   return [
     {
       alert: "CertificateRenewal",
-      expr: `${timeToExpiry} < ${warningDays} * ${daySeconds} >= ${criticalDays} * ${daySeconds}`,
+      expr: `${timeToExpiry} < ${warningDays} * ${daySeconds} >= ${criticalDays} * ${daySeconds}${unlessScheduled}`,
       for: "15m",
       severity: "warning",
       summary: {

@@ -199,10 +199,10 @@ const runRules: readonly AlertRule[] = [
     },
     description: [
       {
-        en: "The plan is not approved, and certificates will expire unless it runs. Approve it on the dashboard, or run:",
-        zh: "该计划尚未批准，不执行则证书将过期。请在仪表板上批准，或执行：",
+        en: "The plan is not approved, and certificates will expire unless it runs. Approve it on the dashboard. To list the certificates, run:",
+        zh: "该计划尚未批准，不执行则证书将过期。请在仪表板上批准。列出证书：",
       },
-      tool("renew"),
+      tool("check"),
     ],
   },
   {
@@ -210,12 +210,16 @@ const runRules: readonly AlertRule[] = [
     expr: `max ${overReplicas} (perennial_run{state=~"failed|stopped"}) == 1`,
     for: "5m",
     severity: "critical",
-    summary: { en: `Run ${run} failed or was interrupted`, zh: `运行 ${run} 失败或被中断` },
+    summary: {
+      en: "The latest run of cluster {{ $labels.cluster }} failed or was interrupted",
+      zh: "集群 {{ $labels.cluster }} 最近一次运行失败或被中断",
+    },
     description: [
-      { en: "The dashboard shows the incomplete steps. To resume, run:", zh: "未完成的步骤见仪表板。继续：" },
-      tool("resume"),
-      { en: "To roll back, run:", zh: "回滚：" },
-      tool("rollback"),
+      {
+        en: "Open the run on the dashboard to see the cause, and to resume it or roll it back. To list the runs, run:",
+        zh: "请在仪表板上打开该运行，查看原因，并继续或回滚。列出运行：",
+      },
+      tool("runs list"),
     ],
   },
   {
@@ -224,8 +228,8 @@ const runRules: readonly AlertRule[] = [
     for: "5m",
     severity: "warning",
     summary: {
-      en: `Run ${run} has been in progress for more than two hours`,
-      zh: `运行 ${run} 已持续两个多小时`,
+      en: "The run of cluster {{ $labels.cluster }} has been in progress for more than two hours",
+      zh: "集群 {{ $labels.cluster }} 的运行已持续两个多小时",
     },
     description: [
       {
