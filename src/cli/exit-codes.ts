@@ -32,6 +32,7 @@ const special: Partial<Record<ErrorCode, number>> = {
   "plan-done": exitCodes.refused,
   "plan-invalid": exitCodes.refused,
   "digest-differs": exitCodes.refused,
+  "unattended-refused": exitCodes.refused,
   "outside-window": exitCodes.refused,
   "reissue-refused": exitCodes.refused,
   "lifetime-too-short": exitCodes.refused,

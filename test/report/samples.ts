@@ -406,6 +406,7 @@ export function errorSamples(text: string) {
     "plan-done": { run: text },
     "plan-stale": { differences: [{ address: text, what: "bytes", planned: text, found: "" }] },
     "plan-invalid": { path: text, reason: reason },
+    "unattended-refused": { why: "clock" },
     "outside-window": { fromAt: at, toAt: at + 3_600_000, at: at - 1 },
     "reissue-refused": {
       object: { group: "", resource: "secrets", namespace: text, name: text },

@@ -190,7 +190,7 @@ export async function showAndApply(
         approve: () => pause(approve),
       }),
   );
-  return reportRun(result, { plan, options: withAbsoluteRoot(options, target), io, printNext });
+  return reportRun(result, { plan, options: withAbsoluteRoot(options, target), io, printNext, target });
 }
 
 /** Returns the options with an absolute `root`, so that suggested commands work from any directory. */

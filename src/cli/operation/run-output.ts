@@ -8,7 +8,7 @@ import { encodeError } from "../../core/model/run/encode-records.ts";
 import type { RunEvent } from "../../core/model/run/event.ts";
 import { clusterStateDirectory } from "../../core/model/run/state-paths.ts";
 import { remainingManualSteps } from "../../core/plan/common/manual.ts";
-import { allSteps } from "../../core/plan/common/steps.ts";
+import { allSteps, installSteps } from "../../core/plan/common/steps.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { suggestedPath } from "../../report/commands/cluster-file.ts";
 import { safeText } from "../../report/escape.ts";
@@ -35,6 +35,7 @@ import type { PrintNext } from "./next-step-last.ts";
 import { reportFailure } from "./run-failure.ts";
 import { saveOutput } from "./save-output.ts";
 import { approveCopies, reportStages } from "./stage-output.ts";
+import { lacksRenewalTimer } from "./timer-hint.ts";
 
 export interface RunCommandOptions {
   /** The unparsed value of `--window`. */
@@ -201,10 +202,15 @@ interface ReportContext {
   readonly options: NodeOptions & { readonly output: string };
   readonly io: Io;
   readonly printNext?: PrintNext | undefined;
+  /** If set, a recovery on one of its nodes mentions the renewal timer. */
+  readonly target?: Target | undefined;
 }
 
 /** Prints the result of a run that was applied or resumed, and returns its exit code. */
-export function reportRun(result: RunResult, { plan, options, io, printNext }: ReportContext): number {
+export function reportRun(
+  result: RunResult,
+  { plan, options, io, printNext, target }: ReportContext,
+): number {
   const messages = cliMessages(io.lang);
   const printLine = (line: string): void => (options.output === "json" ? undefined : io.out(`${line}\n`));
   if (options.output === "json")
@@ -228,6 +234,7 @@ export function reportRun(result: RunResult, { plan, options, io, printNext }: R
           commandLine(["kubeconfig", "refresh"], ["-f", options.file ?? suggestedPath()]),
         ),
       );
+    if (target && isPreventableRecovery(plan) && lacksRenewalTimer(target)) printLine(messages.suggestTimer);
     // Print this first, because operators take the last lines as the next thing to do.
     printLine(messages.undoWith(commandLine(["rollback", result.run], targetArgs), replacesExpired(plan)));
     const done =
@@ -271,6 +278,11 @@ function printManualSteps(
 /** Checks whether the plan verifies a certificate on a listener. Only then is a successful run reported as verified live. */
 function isVerifiedLive(plan: Plan): boolean {
   return allSteps(plan).some((step) => step.kind === "prove-live" && step.demands.length > 0);
+}
+
+/** Checks whether the plan recovers running nodes from an expiry, with certificates that need no external CA. */
+function isPreventableRecovery(plan: Plan): boolean {
+  return replacesExpired(plan) && isVerifiedLive(plan) && installSteps(plan).length === 0;
 }
 
 export function runResultToJson({

@@ -2,6 +2,7 @@
 import type { RunResult } from "../../app/operations/run/apply.ts";
 import { readRunRecord, type Resumed, rollbackOutlook } from "../../app/operations/run/runs.ts";
 import { resumeSinglePlan, rollBackSinglePlan } from "../../app/operations/single-plan.ts";
+import type { Target } from "../../app/target/target.ts";
 import { findOperationKind } from "../../core/model/plan/operation-kind.ts";
 import { type Plan } from "../../core/model/plan/plan.ts";
 import type { RollbackImpact } from "../../core/model/run/rollback-impact.ts";
@@ -40,7 +41,7 @@ export const singlePlanCommands: OperationCommands = {
       }),
     );
     const { plan } = stored;
-    const code = reportResume(result && { plan, result }, options, io);
+    const code = reportResume(result && { plan, result }, options, io, target);
     if (result?.outcome !== "succeeded" || findOperationKind(plan) !== "renewal") return code;
     const hasRemaining = await reportRemainingProblems(plan, code, call);
     // A process may have failed while the run was interrupted.
@@ -66,7 +67,12 @@ export const singlePlanCommands: OperationCommands = {
 };
 
 /** Prints the result of `resume` and returns its exit code. */
-export function reportResume(resumed: Resumed | null, options: StoredRunOptions, io: Io): number {
+export function reportResume(
+  resumed: Resumed | null,
+  options: StoredRunOptions,
+  io: Io,
+  target?: Target,
+): number {
   const messages = cliMessages(io.lang);
   if (resumed === null) {
     io.out(`${messages.nothingToResume}\n`);
@@ -79,7 +85,7 @@ export function reportResume(resumed: Resumed | null, options: StoredRunOptions,
     io.out(`${undoneLine(result, { plan, authorities, options, io })}\n`);
     return exitCodes.ok;
   }
-  const code = reportRun(result, { plan, options, io });
+  const code = reportRun(result, { plan, options, io, target });
   return reportLeftOut(plan, code, { options, io, isPlanSaved: true });
 }
 

@@ -34,6 +34,7 @@ const optionGroups: Groups<"optionGroups"> = {
   safety: [
     "approved",
     "window",
+    "unattended",
     "accept-clock",
     "accept-outage",
     "suspend-webhooks",

@@ -201,6 +201,8 @@ export interface ErrorParams {
   };
   /** The certificate in a Secret that the operator named cannot be reissued. */
   "reissue-refused": ReissueRefusal;
+  /** `renew --unattended` has made a plan that an operator has to review. */
+  "unattended-refused": { readonly why: "clock" | "outage" | "ca" | "inferred-names" | "other-nodes" };
   /** The check at time `at` was outside the maintenance window. Timestamps are ms since the epoch. */
   "outside-window": {
     readonly fromAt: number;

@@ -10,6 +10,7 @@ import { type ApplyOptions, refuseWhileOpen } from "../run/apply.ts";
 import type { PlanRequest } from "./plan.ts";
 import { type PlannedRenewal, planRenewal } from "./renewal.ts";
 import { slotsWithPendingCsr } from "./signing-requests.ts";
+import type { PlanReview } from "./unattended.ts";
 
 /** The parts of a renewal that the operator sees. */
 export interface RenewalTerminal<T> {
@@ -30,15 +31,23 @@ export async function renewTarget<T>(
   target: Target,
   request: PlanRequest,
   terminal: RenewalTerminal<T>,
+  review?: PlanReview,
 ): Promise<Renewal<T>> {
   const issues = request.signed === undefined;
   const keys = createKeyPregenerator();
   try {
     const planned = await terminal.whileReading((onWait) =>
-      planRenewal(target, { ...request, ...(issues && { keys }), onWait, advice: "after-run" }),
+      planRenewal(target, {
+        ...request,
+        ...(issues && { keys }),
+        onWait,
+        advice: "after-run",
+        countsNodes: review !== undefined,
+      }),
     );
     const { plan } = planned;
     if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
+    await review?.(planned);
     const hasNoOpenRun = hasChanges(plan) && findOpenRun(await refuseWhileOpen(target, plan)) === undefined;
     const recent = planned.recent && { ...planned.recent, hasNoOpenRun };
     const outcome = await terminal.showAndApply(plan, { keyGenerator: keys, recent });

@@ -28,6 +28,8 @@ import {
 export interface RenewalRequest extends PlanRequest {
   /** `next-step` accompanies a plan that is only printed, and `after-run` one that is applied. */
   readonly advice?: "next-step" | "after-run" | undefined;
+  /** Determines `mayHaveOtherNodes` even if the plan is not empty. */
+  readonly countsNodes?: boolean;
 }
 
 export interface PlannedRenewal extends DraftedPlan, SingleNodeAdvice {
@@ -43,7 +45,7 @@ interface SingleNodeAdvice {
   readonly remaining?: CheckResult;
   /** True if the plan omits a CA that is due for renewal and that other nodes also have. */
   readonly isCaShared?: boolean;
-  /** True if the plan is empty, and the node's cluster may have more nodes. */
+  /** True if the plan is empty or `countsNodes` is set, and the node's cluster may have more nodes. */
   readonly mayHaveOtherNodes?: boolean;
 }
 
@@ -65,7 +67,8 @@ export function planRenewal(target: Target, asked: RenewalRequest): Promise<Plan
     });
     await refuseMovedNodes(snapshot, plan);
     const isRefused = plan.refusals.length > 0;
-    const advice = isRefused || asked.advice === "after-run" ? await adviseSingleNode(snapshot, plan) : {};
+    const advice =
+      isRefused || asked.advice === "after-run" ? await adviseSingleNode(snapshot, plan, asked) : {};
     const checked =
       hasStep && !isRefused
         ? await checkSnapshot(snapshot, { withinMs: request.withinSeconds * 1000 })
@@ -115,7 +118,11 @@ function mayLeaveProblems(snapshot: Snapshot, plan: Plan): boolean {
   );
 }
 
-async function adviseSingleNode(snapshot: Snapshot, plan: Plan): Promise<SingleNodeAdvice> {
+async function adviseSingleNode(
+  snapshot: Snapshot,
+  plan: Plan,
+  asked: RenewalRequest,
+): Promise<SingleNodeAdvice> {
   const [node] = snapshot.nodes;
   if (snapshot.target.kind !== "node" || node === undefined) return {};
   const isRefused = plan.refusals.length > 0;
@@ -123,7 +130,7 @@ async function adviseSingleNode(snapshot: Snapshot, plan: Plan): Promise<SingleN
     plan.refusals.some(({ code }) => code === "authority-expired") ||
     plan.notices.some(({ code }) => code === "authority-due");
   const hasSkipped = !isRefused && findSkippedCertificates(plan).length > 0;
-  const countsNodes = !isRefused && !hasSkipped && !hasChanges(plan);
+  const countsNodes = !isRefused && (asked.countsNodes === true || (!hasSkipped && !hasChanges(plan)));
   if (!isCaDue && !hasSkipped) return searchPeers(node, [], { countsNodes });
   const withinMs = plan.request.withinSeconds * 1000;
   const result = evaluateSnapshot(snapshot, withinMs);

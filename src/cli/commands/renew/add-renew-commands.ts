@@ -30,6 +30,7 @@ export function addRenewCommands(program: Command, { io, messages: words, done }
     });
   addChangeOptions(addPlanningOptions(renewCommand(program, "renew", words), words), words)
     .argument("[name...]", words.args.renewed)
+    .option("--unattended", words.options.unattended)
     // The released spellings of `csr generate`, `csr install` and `repair`.
     .addOption(new Option("--csr-dir <dir>").hideHelp())
     .addOption(new Option("--signed <dir>").hideHelp())

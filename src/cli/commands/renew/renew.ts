@@ -1,10 +1,11 @@
 // `perennial plan`, `renew` and `apply`.
-import { type Renewal, renewTarget } from "../../../app/operations/renew/renew.ts";
+import { type Renewal, type RenewalTerminal, renewTarget } from "../../../app/operations/renew/renew.ts";
 import {
   type PlannedRenewal,
   type RenewalRequest,
   planRenewal,
 } from "../../../app/operations/renew/renewal.ts";
+import { type PlanReview, renewUnattended } from "../../../app/operations/renew/unattended.ts";
 import { refuseWhileOpen, dryRunPlan } from "../../../app/operations/run/apply.ts";
 import { readInputFile } from "../../../app/read-input-file.ts";
 import type { Target } from "../../../app/target/target.ts";
@@ -163,6 +164,7 @@ export type RenewCommandOptions = PlanOptions &
     readonly csrDir?: string;
     readonly dryRun?: string | true;
     readonly resume?: boolean;
+    readonly unattended?: boolean;
   };
 
 export async function runRenew(
@@ -171,6 +173,7 @@ export async function runRenew(
   io: Io,
 ): Promise<number> {
   if (isDryRun(options)) return runPlanCommand(names, options, io);
+  if (options.unattended === true) return runUnattended(names, { ...options, yes: true }, io);
   const { csrDir } = options;
   const selection = firstSelection(options);
   if (csrDir !== undefined && selection !== null)
@@ -184,11 +187,7 @@ export async function runRenew(
     const resumed =
       options.resume === true ? await resumeFirst(target, options, io, printNext) : exitCodes.ok;
     if (resumed !== exitCodes.ok) return resumed;
-    const renewal = await renewTarget(target, await parseRenewal(names, { options, io }), {
-      whileReading: (read) => whileReading(io, read),
-      showAndApply: (plan, prepared) =>
-        showAndApply(plan, { options, io, target, command: "renew", printNext }, prepared),
-    });
+    const renewal = await planAndApply(names, { options, io, target, printNext });
     return reportRenewal(renewal, target, { options, io });
   };
   return withJsonErrors({ options, io }, async () => {
@@ -197,6 +196,62 @@ export async function runRenew(
       withTarget(toTargetOptions(options, names), io, (target) => renew(target, printNext)),
     );
   });
+}
+
+interface RenewCall extends CommandCall<RenewCommandOptions & PlanningOptions> {
+  readonly target: Target;
+  readonly printNext: PrintNext;
+}
+
+async function planAndApply(
+  names: readonly string[],
+  call: RenewCall,
+  review?: PlanReview,
+): Promise<Renewal<number>> {
+  const terminal: RenewalTerminal<number> = {
+    whileReading: (read) => whileReading(call.io, read),
+    showAndApply: (plan, prepared) => showAndApply(plan, { ...call, command: "renew" }, prepared),
+  };
+  return renewTarget(call.target, await parseRenewal(names, call), terminal, review);
+}
+
+function runUnattended(names: readonly string[], options: RenewCall["options"], io: Io): Promise<number> {
+  const messages = cliMessages(io.lang);
+  const renew = async (call: RenewCall): Promise<number> => {
+    const renewal = await renewUnattended(
+      call.target,
+      {
+        signal: io.signal,
+        onWait: ({ host, pid }) => io.err(`[wait] ${messages.awaitingRun(safeText(host), pid)}\n`),
+      },
+      (review) => planAndApply(names, call, review),
+    );
+    const code = await reportRenewal(renewal, call.target, call);
+    // A warning in the log would go unnoticed.
+    const isCaDue = renewal.plan.notices.some((notice) => notice.code === "authority-due");
+    return code === exitCodes.ok && isCaDue ? exitCodes.attention : code;
+  };
+  return withJsonErrors({ options, io }, async () => {
+    const flag = findAttendedFlag(options);
+    if (flag !== undefined)
+      throw new AppError("usage", { reason: foreignText(messages.usage.excludes("--unattended", flag)) });
+    refuseOutsideWindow(options, io);
+    return withNextStepLast(io, (printNext) =>
+      withTarget(options, io, (target) => renew({ options, io, target, printNext })),
+    );
+  });
+}
+
+/** Returns a given flag that needs an operator's decision each time. */
+function findAttendedFlag(options: RenewCall["options"]): string | undefined {
+  return Object.entries({
+    "--accept-outage": options.acceptOutage,
+    "--accept-clock": options.acceptClock,
+    "--break-lock": options.breakLock,
+    "--skip-unreachable": options.skipUnreachable,
+    "--resume": options.resume,
+    "--csr-dir": options.csrDir !== undefined,
+  }).find(([, isGiven]) => isGiven === true)?.[0];
 }
 
 /** Prints the advice for the certificates that a renewal has left out, and returns the exit code. */

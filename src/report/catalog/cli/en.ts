@@ -146,6 +146,8 @@ export const cliEn = {
   planRoot: (root: string) =>
     `applying the plan to ${root}, the root directory for which the plan was created`,
   access: accessEn,
+  suggestTimer: "To renew automatically before the next expiry, install the timer: see docs/guides/renew.md",
+  awaitingRun: (host: string, pid: number) => `waiting for the run on ${host} (PID ${pid}) to finish`,
   undoWith: (command: string, wasExpired: boolean) =>
     `To roll back${wasExpired ? " (restores the expired certificates)" : ""}: ${command}`,
   restart: (names: string) => `These processes use the old certificates until they are restarted: ${names}`,

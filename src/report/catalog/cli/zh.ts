@@ -111,6 +111,8 @@ export const cliZh: typeof cliEn = {
     `收到 ${signal}：将在下一个安全点停止。再次收到信号则立即退出，之后请执行 resume 或 rollback`,
   planRoot: (root) => `该计划是为根目录 ${root} 生成的，将在该目录下执行`,
   access: accessZh,
+  suggestTimer: "如需在下次过期前自动续期，请安装定时器：参见 docs/zh/guides/renew.md",
+  awaitingRun: (host, pid) => `正在等待 ${host} 上的运行（PID ${pid}）结束`,
   undoWith: (command, wasExpired) => `回滚${wasExpired ? "（将恢复已过期的证书）" : ""}：${command}`,
   restart: (names) => `以下进程需要重启，在此之前内存中仍是旧证书：${names}`,
   skipped: (nodes, renew) => `无法连接，未续期：${nodes}。可以连接后执行：${renew}`,

@@ -181,6 +181,7 @@ export const cliHelpEn = {
       "Restart this workload or pod even if that can lose data or break mounts, such as deployment/shop/web (repeatable)",
     suspendWebhooks:
       "Set failurePolicy to Ignore during the repair of a webhook that would reject its own repair; --yes does not imply this",
+    unattended: "Renew without confirmation, but wait for other runs and refuse plans that need a review",
     acceptOutage: "Proceed even if etcd has no quorum or will lose it",
     skipUnreachable: "Skip unreachable nodes (with -f)",
     minReady:

@@ -165,6 +165,7 @@ export const cliHelpZh: typeof cliHelpEn = {
     restart: "重启该工作负载或 Pod，即使可能丢失数据或使挂载失效，如 deployment/shop/web（可重复）",
     suspendWebhooks:
       "如果 Webhook 会拒绝修复它自身的请求，则在修复期间把 failurePolicy 设为 Ignore；--yes 不包含此选项",
+    unattended: "无需确认即续期，但会等待其他运行结束，并拒绝需要人工检查的计划",
     acceptOutage: "即使 etcd 没有或将失去法定人数也继续",
     skipUnreachable: "跳过无法连接的节点（配合 -f）",
     minReady:

@@ -115,6 +115,10 @@ export const runStateAdvice = {
     "plan-invalid": (_, tool) => [newPlan(tool)],
     "reissue-refused": adviseReissueRefusal,
     "lifetime-too-short": adviseShortLifetime,
+    "unattended-refused": ({ why }, tool) => [
+      note("no-live-file-changed"),
+      why === "other-nodes" ? note("give-timer-cluster-file") : run("review-unattended-plan", tool("plan")),
+    ],
     "outside-window": adviseWindow,
     "clock-stepped": () => [
       note("no-live-file-changed"),

@@ -133,6 +133,23 @@ export const runStateWords = {
           `if the short lifetime is intended, set a shorter threshold: ${p.option} for a renewal, or ${p.setting} in the cluster file's renewalPolicy`,
       },
     },
+    "unattended-refused": {
+      meaning: "An unattended renewal needs an operator's decision, or a cluster file.",
+      message: (p) =>
+        `refusing to renew unattended: ${
+          {
+            clock: "the clock may be ahead",
+            outage: "etcd has no quorum or would lose it",
+            ca: "the plan changes a CA",
+            "inferred-names": "the plan recreates a certificate with inferred names",
+            "other-nodes": "the cluster may have other nodes, and no cluster file was given",
+          }[p.why]
+        }`,
+      actions: {
+        "review-unattended-plan": "review the plan, and then renew manually",
+        "give-timer-cluster-file": "create a cluster file for the timer; see docs/guides/renew.md",
+      },
+    },
     "outside-window": {
       meaning: "The current time is outside the maintenance window.",
       message: (p) =>

@@ -123,6 +123,23 @@ export const runStateWords: Translation<typeof englishWords> = {
           `如果确实需要这么短的有效期，请缩短续期阈值：续期时加上 ${p.option}，或在集群文件的 renewalPolicy 中设置 ${p.setting}`,
       },
     },
+    "unattended-refused": {
+      meaning: "无人值守的续期需要运维人员确认，或缺少集群文件。",
+      message: (p) =>
+        `拒绝在无人值守时续期：${
+          {
+            clock: "时钟可能超前",
+            outage: "etcd 没有或将失去法定人数",
+            ca: "计划会更改 CA",
+            "inferred-names": "计划会用推断的名称重建证书",
+            "other-nodes": "集群可能还有其他节点，但未指定集群文件",
+          }[p.why]
+        }`,
+      actions: {
+        "review-unattended-plan": "请检查计划，然后手动续期",
+        "give-timer-cluster-file": "请为定时器创建集群文件，参见 docs/zh/guides/renew.md",
+      },
+    },
     "outside-window": {
       meaning: "当前时间不在维护窗口内。",
       message: (p) =>
