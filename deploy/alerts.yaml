@@ -1,4 +1,4 @@
-# Rules for the metrics of `perennial check -o prometheus` (docs/guides/monitoring.md). The first two have the names and thresholds of the rules of x509-certificate-exporter.
+# Rules for the metrics of `perennial check -o prometheus` and of the renewal timer (docs/guides/monitoring.md). The first two have the names and thresholds of the rules of x509-certificate-exporter.
 groups:
   - name: perennial
     rules:
@@ -114,3 +114,24 @@ groups:
         annotations:
           summary: "Cluster {{ $labels.cluster }} is only partly checked, so an expired certificate may go unnoticed"
           description: "To see the cause, run:\nperennial check"
+      - alert: PerennialTimerFailed
+        expr: perennial_timer_exit_code != 0 != 3
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The automatic renewal on {{ $labels.instance }} failed with exit code {{ $value }}"
+          description: "To see the cause and the next step, run on that node:\njournalctl -u perennial-renew -n 50 --no-pager"
+      - alert: PerennialTimerIncomplete
+        expr: perennial_timer_exit_code == 3
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The automatic renewal on {{ $labels.instance }} skipped a certificate, a CA or a copy that needs attention"
+          description: "To see the cause and the next step, run on that node:\njournalctl -u perennial-renew -n 50 --no-pager"
+      - alert: PerennialTimerStalled
+        expr: time() - perennial_timer_started_timestamp_seconds > 2 * 86400 or (time() - perennial_timer_started_timestamp_seconds > 3 * 3600 and perennial_timer_running == 1)
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The automatic renewal on {{ $labels.instance }} has not started for two days, or has not finished in three hours"
+          description: "To see the state of the timer, run on that node:\nsystemctl --no-pager status perennial-renew.timer\nTo see the cause and the next step, run on that node:\njournalctl -u perennial-renew -n 50 --no-pager"

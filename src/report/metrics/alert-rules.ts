@@ -12,6 +12,7 @@ import {
 import { clusterTarget, daemonRules } from "./alerts/daemon-rules.ts";
 import { listInClusterRules } from "./alerts/in-cluster-rules.ts";
 import { toPerClusterRules } from "./alerts/per-cluster-rules.ts";
+import { timerRules } from "./alerts/timer-rules.ts";
 
 /** The values of `serve --print-rules`. */
 export const daemonRulesForms = [
@@ -22,7 +23,7 @@ export const daemonRulesForms = [
 ] as const;
 
 /**
- * The output form of the rules. `check` covers the metrics of `check -o prometheus`, `prometheus` those of the daemon, and
+ * The output form of the rules. `check` covers the metrics of the systemd timers, `prometheus` those of the daemon, and
  * `kubernetes` wraps the daemon's rules in a PrometheusRule for the Prometheus operator. The `per-cluster` forms page once for
  * a cluster instead of once for each certificate.
  */
@@ -59,7 +60,7 @@ function listRules(form: RulesForm): readonly AlertRule[] {
     ...listInClusterRules(scope),
     ...listFindingRules(scope),
     ...listFreshnessRules(scope),
-    ...(form === "check" ? [unreadClusterRule, partlyCheckedRule] : daemonRules),
+    ...(form === "check" ? [unreadClusterRule, partlyCheckedRule, ...timerRules] : daemonRules),
   ];
   return form.endsWith("per-cluster") ? toPerClusterRules(rules) : rules;
 }
