@@ -47,6 +47,7 @@ export const scenarios = /** @type {const} */ ({
   rotate: ["1.34", "1.20"],
   "rotate-faults": ["1.34"],
   endpoints: ["1.34"],
+  timer: ["1.34"],
   "rotate-production": ["1.34"],
   "rotate-kubespray": ["1.34"],
   "rotate-upgrade": ["1.34"],

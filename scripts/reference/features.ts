@@ -56,6 +56,7 @@ export const coverage: Readonly<Record<Scenario, Coverage | null>> = {
   maintenance: ["renew", [/\bCAs\b/, "renewCa"], [/killed|rollback/, "resume"]],
   availability: ["renew"],
   endpoints: ["renew"],
+  timer: ["renew"],
   rotate: ["rotate"],
   "rotate-faults": ["rotate"],
   "rotate-production": ["rotate"],

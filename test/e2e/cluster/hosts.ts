@@ -147,7 +147,7 @@ async function installCli(local: string): Promise<void> {
     const tar = startCommand(["tar", "-xzf", archive, "-C", home, "--strip-components=1"]);
     requireSuccess(`unpacking ${archive}`, await tar.result);
   } else {
-    for (const name of ["bin", "dist", "profiles", "package.json"])
+    for (const name of ["bin", "deploy", "dist", "profiles", "package.json"])
       cpSync(join(checkout, name), join(home, name), { recursive: true, verbatimSymlinks: true });
     cpSync(process.execPath, join(home, "node/node"));
   }
