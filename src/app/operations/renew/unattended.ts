@@ -1,13 +1,12 @@
 // Implements `renew --unattended`, which several nodes may start at the same time.
 import { setTimeout as sleep } from "node:timers/promises";
-import { AppError, isAppError, orError } from "../../../core/model/errors.ts";
+import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { findUnattendedRisk } from "../../../core/plan/renew/unattended.ts";
-import { checkHolderLocally } from "../../../drivers/system/processes.ts";
 import { checkLocksFree } from "../../../engine/lock/cluster-lock.ts";
-import { type LockHolder, type LockRecord, readLock } from "../../../engine/lock/lock.ts";
+import type { LockHolder } from "../../../engine/lock/lock.ts";
 import { checkSignal } from "../../../engine/run/run-context.ts";
+import { readLocks } from "../../snapshot/node-locks.ts";
 import { statePorts } from "../../target/engine-ports.ts";
-import type { Place } from "../../target/place.ts";
 import type { Target } from "../../target/target.ts";
 import { refuseUnfinishedRun } from "../run/apply.ts";
 import type { PlannedRenewal } from "./renewal.ts";
@@ -36,7 +35,7 @@ export async function renewUnattended<T>(
   for (let attempt = 1; ; attempt++) {
     const before = await waitForOtherRun(target, controls);
     const shouldRetry = async (): Promise<boolean> =>
-      attempt < maxAttempts && (await readLocks(target)).token > before;
+      attempt < maxAttempts && (await readLocks(target)).tokens !== before;
     try {
       return await renew(async (planned) => {
         await reviewPlan(target, planned);
@@ -59,36 +58,13 @@ async function reviewPlan(target: Target, { plan, mayHaveOtherNodes }: PlannedRe
   if (why !== null) throw new AppError("unattended-refused", { why });
 }
 
-/** Waits until no running process holds the lock, or the time is over. Returns the highest lock token. */
-async function waitForOtherRun(target: Target, { signal, onWait }: WaitControls): Promise<number> {
+/** Waits until no running process holds the lock, or the time is over. Returns the lock tokens of the nodes. */
+async function waitForOtherRun(target: Target, { signal, onWait }: WaitControls): Promise<string> {
   for (let waitedMs = 0; ; waitedMs += pollMs) {
     checkSignal({ signal });
-    const { token, holder } = await readLocks(target);
-    if (holder === undefined || waitedMs >= maxWaitMs) return token;
+    const { tokens, holder } = await readLocks(target);
+    if (holder === undefined || waitedMs >= maxWaitMs) return tokens;
     if (waitedMs === 0) onWait(holder);
     await sleep(pollMs);
   }
-}
-
-/** Returns the highest lock token, and a holder that may be running. Unreadable nodes are left to the plan and its review. */
-async function readLocks({ places }: Target): Promise<{ token: number; holder: LockHolder | undefined }> {
-  const results = await Promise.all(places.map((place) => orError(readNodeLock(place))));
-  const locks = results.flatMap((lock) => (lock === null || isAppError(lock) ? [] : [lock]));
-  // Only the holder's own node can report that it has exited.
-  const dead = new Set(locks.filter(({ isDead }) => isDead).map(({ token }) => token));
-  return {
-    token: Math.max(0, ...locks.map(({ token }) => token)),
-    holder: locks.find(({ state, token }) => state === "held" && !dead.has(token))?.holder,
-  };
-}
-
-async function readNodeLock(place: Place): Promise<(LockRecord & { readonly isDead: boolean }) | null> {
-  const record = await readLock(place.state(""));
-  const { checkLiveness = checkHolderLocally } = place;
-  return (
-    record && {
-      ...record,
-      isDead: record.state === "held" && (await checkLiveness(record.holder)) === "dead",
-    }
-  );
 }
