@@ -157,6 +157,15 @@ describe("a clock that is far ahead, without another machine to compare with", (
     expect(execFileSync("sh", ["-c", command], { encoding: "utf8" })).toMatch(/\bUTC\b/);
   });
 
+  it("makes an unattended renewal refuse", async () => {
+    const root = await healthyControlPlane();
+    const before = wholeTree(root);
+    const { code, out } = await on(root, "renew", "--unattended", "-o", "json");
+    expect(code).toBe(4);
+    expect(out).toContain('"why":"clock"');
+    expect(wholeTree(root)).toEqual(before);
+  });
+
   it("makes renew prompt about it", async () => {
     const root = await healthyControlPlane();
     const before = wholeTree(root);
