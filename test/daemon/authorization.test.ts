@@ -213,6 +213,16 @@ describe("an early renewal", () => {
     expect(orders).toMatchObject([{ approvers: ["wei", "kai"] }]);
   });
 
+  it("does not pause the automatic renewal when it fails", async () => {
+    const { a, clock, startRun, orders } = await planEarly(31);
+    a.runError = "gate-refused";
+    await startRun();
+    await clock.pass(minuteMs);
+    await clock.jump(2 * dayMs);
+    await clock.pass(minuteMs);
+    expect(orders).toMatchObject([{ by: "kai" }, { by: "perennial" }]);
+  });
+
   it("does not delay the automatic renewal when it is rejected", async () => {
     const context = await planEarly(31);
     await context.service.reject(context.findPlan(), "", kai);

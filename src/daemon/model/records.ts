@@ -180,7 +180,7 @@ export interface RunRecord {
 }
 
 /** The parts of a plan that are needed to list and evaluate its run. */
-export interface RunScope extends Pick<PlanSummary, "certificates" | "authorities"> {
+export interface RunScope extends Pick<PlanSummary, "certificates" | "authorities" | "isEarly"> {
   readonly nodes: number;
   readonly isApiOnly: boolean;
   /** The names of the processes that are restarted. Absent in older records. */

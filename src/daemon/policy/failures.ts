@@ -1,5 +1,5 @@
 // Counts failed runs, which limit automatic renewals.
-import type { ClusterRecord, RunRecord } from "../model/records.ts";
+import { type ClusterRecord, type RunRecord, findInterruptedRun } from "../model/records.ts";
 
 /** After this many failures, the cluster is renewed only with a user's approval. */
 export const maxFailures = 2;
@@ -27,7 +27,11 @@ export function listFailedRuns({ runs }: Pick<ClusterRecord, "runs">): readonly 
       state !== "cancelled",
   );
   const success = renewals.findIndex(({ state, inferredState }) => (inferredState ?? state) === "succeeded");
-  return (success < 0 ? renewals : renewals.slice(0, success)).filter(hasStarted);
+  const openJournal = findInterruptedRun({ runs })?.progress.journalId;
+  // A failed early renewal must not pause the regular one months later. It counts only until its journal is closed.
+  return (success < 0 ? renewals : renewals.slice(0, success)).filter(
+    (run) => hasStarted(run) && (!run.scope?.isEarly || run.progress.journalId === openJournal),
+  );
 }
 
 /** Returns false for a run that was refused before it attempted anything. */

@@ -41,7 +41,7 @@ export interface NewRun {
 }
 
 export function toRunScope(summary: PlanSummary): RunScope {
-  const { certificates, authorities, nodes, changes, restarts } = summary;
+  const { certificates, authorities, nodes, changes, restarts, isEarly } = summary;
   const replaces = changes.map(({ name, was }) => ({ name, was }));
   return {
     certificates,
@@ -50,6 +50,7 @@ export function toRunScope(summary: PlanSummary): RunScope {
     isApiOnly: isApiOnly(summary),
     replaces,
     restarts,
+    ...(isEarly && { isEarly }),
   };
 }
 
