@@ -76,6 +76,12 @@ describe.each([ofDev, "/root/.kube/dev.conf"])("the verdict of %s", (path) => {
     ["works", null, server, '127.0.0.1:6443", tls-server-name: kubernetes'],
     ["unknown", null, server, '192.0.2.11:8443"'],
     ["unknown", null, server, '127.0.0.1:8443"'],
+    ["fails", "kubeconfig-without-tls", "https:", "http:"],
+    ["fails", "kubeconfig-settings-conflict", server, `${server}, insecure-skip-tls-verify: true`],
+    ["works", null, server, `${server}, insecure-skip-tls-verify: false`],
+    ["fails", "kubeconfig-settings-conflict", /( +)client-key-data/, "$1client-key: ../dev.key\n$&"],
+    ["unknown", null, server, `${server}, proxy-url: "http://proxy.example"`],
+    ["unknown", null, /( +)client-key-data/, "$1as: other\n$&"],
     ["fails", "context-missing", "current-context: c", "current-context: gone"],
     ["unknown", null, "current-context: c", ""],
     ["unknown", null, /client-certificate-data: .*\n.*/, "token: secret"],
@@ -105,6 +111,19 @@ describe.each([ofDev, "/root/.kube/dev.conf"])("the verdict of %s", (path) => {
     expect(await verdictOf(root, path)).toMatchObject({ verdict: "fails", finding });
     await expectSameAdvice(root);
   });
+});
+
+it.each([
+  ["unknown", ":6443", ":6444"],
+  ["unknown", /certificate-authority-data: .*/, ""],
+  ["fails", "https:", "http:"],
+  ["fails", /client-key-data: .*/, ""],
+])("lists a copy of admin.conf as %s if %s becomes %j", async (verdict, from, to) => {
+  const root = await createNode();
+  put(root, ofDev, read(root, "/etc/kubernetes/admin.conf").replace(from, to));
+  const { out } = await runCli(["check", "--root", root]);
+  expect(out).toMatch(new RegExp(`^${ofDev} +kubernetes-admin +${verdict}`, "m"));
+  expect(out).not.toContain("does not exist");
 });
 
 async function expectSameAdvice(root: string): Promise<void> {

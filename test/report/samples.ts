@@ -77,6 +77,8 @@ export function findingSamples(text: string) {
     "certificate-anomaly": { anomaly: text },
     "kubeconfig-of-component": { path: text, original: text, isAlone: true, user: text },
     "kubeconfig-wrong-server-name": { path: text, host: text },
+    "kubeconfig-settings-conflict": { path: text, setting: text, other: text },
+    "kubeconfig-without-tls": { path: text },
     "kubeconfig-without-client-auth": { path: text },
     "kubeconfig-wrong-signer": { path: text, authority: text },
     "kubeconfig-rejects-server": { path: text, cluster: text, caPath: text },

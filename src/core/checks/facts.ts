@@ -1,4 +1,5 @@
 // Defines `Facts`, the parsed state of the nodes at one point in time. Checks and plans are pure functions of this state.
+import type { EntrySettings } from "../formats/kubeconfig-settings.ts";
 import type { Address, NodeName } from "../model/address.ts";
 import type { ClockWitness } from "../model/cluster/clock.ts";
 import { memoize } from "../model/memoize.ts";
@@ -124,7 +125,7 @@ export interface ClusterEntry {
 }
 
 /** One user of a kubeconfig, with the cluster that a context pairs it with. */
-export interface KubeconfigEntry extends Pick<SlotFacts, "trusted" | "cluster"> {
+export interface KubeconfigEntry extends EntrySettings, Pick<SlotFacts, "trusted" | "cluster"> {
   readonly file: Address;
   /** The name in the `users` list. Null if the file has no such user, or could not be parsed. */
   readonly name: string | null;

@@ -171,7 +171,7 @@ function readUser({ name, body, at }: NamedEntry): KubeconfigUser {
   };
 }
 
-function isGiven(node: YamlNode | undefined): boolean {
+export function isGiven(node: YamlNode | undefined): boolean {
   return node !== undefined && !(node.kind === "scalar" && node.text === "");
 }
 

@@ -17,7 +17,8 @@ declare module "../../model/checks/finding.ts" {
       /** Set if the kubelet's client certificate was below this directory, which is emptied at boot. */
       readonly volatileDirectory?: string;
     };
-    "key-missing": { readonly path: string };
+    /** `isEmbedded` is set if `path` is the file of the certificate, which exists. */
+    "key-missing": { readonly path: string; readonly isEmbedded?: true };
     "kubeconfig-missing": { readonly obstacle?: Obstacle };
     /** `isDirectory` is set if a directory is at the file's path. A renewal recreates the file once that directory is removed. */
     "object-unreadable": {
@@ -129,13 +130,18 @@ export function keyProblems({ facts, context }: ReadableSlot): readonly AnyFindi
   const { management, holder } = facts.slot;
   const report = createFindingFactory(facts.slot, key.state === "present" ? key.value.address : key.address);
   if (management === "observe" && holder.form === "pem" && holder.key === null) return [];
+  const isEmbedded =
+    key.state === "missing" &&
+    facts.objects.some(({ address }) => address.kind === "file" && address.path === key.address.path);
   switch (key.state) {
     case "present":
       return [];
     case "missing":
       if (key.danglingLink !== null)
         return [report("link-dangling", "critical", { path: key.address.path, target: key.danglingLink })];
-      return [report("key-missing", "critical", { path: key.address.path })];
+      return [
+        report("key-missing", "critical", { path: key.address.path, ...(isEmbedded && { isEmbedded }) }),
+      ];
     case "unreadable":
       return [report("object-unreadable", "critical", { path: key.address.path, reason: key.reason })];
     case "broken": {

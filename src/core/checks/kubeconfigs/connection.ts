@@ -14,6 +14,12 @@ declare module "../../model/checks/finding.ts" {
   interface FindingParams {
     /** The entry verifies the API server under the name `host`, which its certificate lacks. */
     "kubeconfig-wrong-server-name": { readonly path: string; readonly host: string };
+    "kubeconfig-settings-conflict": {
+      readonly path: string;
+      readonly setting: string;
+      readonly other: string;
+    };
+    "kubeconfig-without-tls": { readonly path: string };
     "kubeconfig-without-client-auth": { readonly path: string };
     /** The client certificate is from `authority`, a CA of this cluster that does not authenticate users. */
     "kubeconfig-wrong-signer": { readonly path: string; readonly authority: string };
@@ -24,6 +30,8 @@ declare module "../../model/checks/finding.ts" {
 export function isConnectionFinding({ code }: AnyFinding): boolean {
   return [
     "context-missing",
+    "kubeconfig-settings-conflict",
+    "kubeconfig-without-tls",
     "kubeconfig-without-client-auth",
     "kubeconfig-wrong-server-name",
     "kubeconfig-wrong-signer",
@@ -42,8 +50,15 @@ export function checkConnection(facts: Facts, entry: KubeconfigEntry): readonly 
     const params = { path, context, isOptional: true } as const;
     return [createFindingFactory(wholeFile, file)("context-missing", "warning", params)];
   }
-  if (!reachesApiServer(facts, entry)) return [];
   const report = createFindingFactory(stored?.slot ?? wholeFile, file);
+  if (entry.conflict !== undefined) {
+    const [setting, other] = entry.conflict;
+    return [report("kubeconfig-settings-conflict", "warning", { path, setting, other })];
+  }
+  if (!reachesApiServer(facts, entry)) return [];
+  // Before Kubernetes 1.20, the cluster's own kubeconfigs could use the insecure port.
+  if (lacksTls(entry) && tryParseEndpoint(entry.cluster?.server ?? "")?.port !== 8080)
+    return [report("kubeconfig-without-tls", "warning", { path })];
   const host = findMissingName(facts, entry);
   // If the cluster's own kubeconfigs use that name, the fault is in the API server's certificate.
   if (host !== null && !listServers(facts).some((one) => one.host === host))
@@ -62,6 +77,10 @@ function lacksContext({ kubeconfigs = [] }: Facts, entry: KubeconfigEntry): bool
   return !kubeconfigs.some(
     (one) => getDirectory(one) === getDirectory(entry) && one.contexts.includes(currentContext),
   );
+}
+
+export function lacksTls({ cluster }: KubeconfigEntry): boolean {
+  return /^http:/i.test(cluster?.server ?? "");
 }
 
 function getDirectory({ file }: KubeconfigEntry): string {

@@ -1,10 +1,13 @@
 // Lists the users of all kubeconfigs that discovery has found, including those without a client certificate. Pure.
+import { readEntrySettings } from "../../formats/kubeconfig-settings.ts";
 import {
   type Kubeconfig,
   type KubeconfigUser,
   currentUser,
-  parseKubeconfig,
+  parseKubeconfigTree,
+  readKubeconfig,
 } from "../../formats/kubeconfig.ts";
+import { decodeYaml } from "../../formats/yaml/yaml-source.ts";
 import { type Address, formatAddress } from "../../model/address.ts";
 import { distinctBy } from "../../model/distinct.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
@@ -70,7 +73,9 @@ function listEntries(
   };
   const reading = readings.get(formatAddress(file));
   if (reading?.state !== "present") return [withoutUser];
-  const kubeconfig = attempt(() => parseKubeconfig(reading.bytes));
+  const root = attempt(() => parseKubeconfigTree(decodeYaml(reading.bytes)));
+  if (isAppError(root)) return [withoutUser];
+  const kubeconfig = attempt(() => readKubeconfig(root));
   if (isAppError(kubeconfig) || kubeconfig.users.length === 0) return [withoutUser];
   const { users, clusters, contexts, currentContext = null } = kubeconfig;
   return users.map((user) => {
@@ -88,6 +93,7 @@ function listEntries(
       slot: stored?.slot.id ?? null,
       ...observeCluster(reading.facts, cluster, readings),
       hasOtherCredential: user.other.length > 0,
+      ...readEntrySettings(root, { cluster: name, user: user.name }),
       serverName: cluster?.serverName ?? null,
       ...(keyAt && { keyFile: keyAt }),
       ...(keyAt && readings.has(formatAddress(keyAt)) && { key: readKeyAt(keyAt, readings) }),

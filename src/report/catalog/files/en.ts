@@ -20,7 +20,9 @@ export const filesWords = {
       message: ({ params, name }) =>
         name === "sa"
           ? `service account key ${params.path} does not exist: the API server cannot restart without it`
-          : `private key ${params.path} does not exist, so its certificate cannot be used`,
+          : params.isEmbedded
+            ? `${params.path} has no private key, so its certificate cannot be used`
+            : `private key ${params.path} does not exist, so its certificate cannot be used`,
       many: (views) => `${views.length} private keys do not exist, so their certificates cannot be used`,
     },
     "kubeconfig-missing": {

@@ -20,7 +20,9 @@ export const filesWords: Translation<typeof englishWords> = {
       message: ({ params, name }) =>
         name === "sa"
           ? `服务账号密钥 ${params.path} 不存在，API 服务器下次将无法启动`
-          : `私钥 ${params.path} 不存在，对应的证书无法使用`,
+          : params.isEmbedded
+            ? `${params.path} 中没有私钥，对应的证书无法使用`
+            : `私钥 ${params.path} 不存在，对应的证书无法使用`,
       many: (views) => `${views.length} 个私钥不存在，对应的证书无法使用`,
     },
     "kubeconfig-missing": {

@@ -64,6 +64,10 @@ export const kubeconfigsAdvice = {
     "kubeconfig-wrong-server-name": ({ params: { path, host } }) => [
       note("correct-server-name", { path, host }),
     ],
+    "kubeconfig-settings-conflict": ({ params: { path, setting } }) => [
+      note("remove-kubeconfig-setting", { path, setting }),
+    ],
+    "kubeconfig-without-tls": ({ params: { path } }) => [note("use-https-server", { path })],
     "kubeconfig-without-client-auth": ({ params: { path } }) => [note("issue-user-kubeconfig", { path })],
     "kubeconfig-wrong-signer": ({ params: { path } }) => [note("issue-user-kubeconfig", { path })],
     "kubeconfig-rejects-server": ({ params }) => [

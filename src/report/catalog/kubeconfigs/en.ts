@@ -68,6 +68,24 @@ export const kubeconfigsWords = {
           `in ${p.path}, replace ${p.host} with the server address of the admin kubeconfig, then restart any program that has loaded the file`,
       },
     },
+    "kubeconfig-settings-conflict": {
+      meaning: "A user's kubeconfig has two settings that cannot be combined.",
+      message: ({ params }) =>
+        `${params.path} sets both ${params.setting} and ${params.other}; kubectl and other clients reject this combination`,
+      actions: {
+        "remove-kubeconfig-setting": (p: Texts<"path" | "setting">) =>
+          `remove ${p.setting} from ${p.path}, then restart any program that has loaded the file`,
+      },
+    },
+    "kubeconfig-without-tls": {
+      meaning: "A user's kubeconfig connects to the API server's TLS port with plain HTTP.",
+      message: ({ params }) =>
+        `the server URL in ${params.path} begins with http://, but the API server accepts only TLS on that port`,
+      actions: {
+        "use-https-server": (p: Texts<"path">) =>
+          `in ${p.path}, replace http:// with https://, then restart any program that has loaded the file`,
+      },
+    },
     "kubeconfig-without-client-auth": {
       meaning: "The client certificate in a user's kubeconfig lacks the clientAuth extended key usage.",
       message: ({ params }) =>

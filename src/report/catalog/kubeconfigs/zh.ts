@@ -58,6 +58,22 @@ export const kubeconfigsWords: Translation<typeof englishWords> = {
           `在 ${p.path} 中把 ${p.host} 改为管理员 kubeconfig 中的服务器地址，然后重启已加载该文件的程序`,
       },
     },
+    "kubeconfig-settings-conflict": {
+      meaning: "用户的 kubeconfig 中有两个不能同时使用的设置。",
+      message: ({ params }) =>
+        `${params.path} 同时设置了 ${params.setting} 和 ${params.other}，kubectl 和其他客户端会拒绝这种组合`,
+      actions: {
+        "remove-kubeconfig-setting": (p) => `请从 ${p.path} 中删除 ${p.setting}，然后重启已加载该文件的程序`,
+      },
+    },
+    "kubeconfig-without-tls": {
+      meaning: "用户的 kubeconfig 以明文 HTTP 连接 API 服务器的 TLS 端口。",
+      message: ({ params }) =>
+        `${params.path} 中的服务器 URL 以 http:// 开头，但 API 服务器的该端口只接受 TLS`,
+      actions: {
+        "use-https-server": (p) => `请在 ${p.path} 中把 http:// 改为 https://，然后重启已加载该文件的程序`,
+      },
+    },
     "kubeconfig-without-client-auth": {
       meaning: "用户 kubeconfig 中的客户端证书缺少 clientAuth 扩展密钥用途。",
       message: ({ params }) => `${params.path} 的客户端证书缺少 clientAuth 扩展密钥用途，API 服务器会拒绝它`,
