@@ -127,7 +127,15 @@ function callsForRenewal(finding: AnyFinding): boolean {
  * Returns the renewal that adds missing SANs and corrects wrong identities. It may name the affected certificates, so
  * renewing the due certificates takes priority.
  */
-export function namesStep({ facts, findings, withinSeconds, plan }: SituationWithFacts): RenewStep | null {
+export function namesStep(situation: SituationWithFacts): RenewStep | null {
+  const corrections = findCorrections(situation);
+  if (corrections === null) return null;
+  const renewal = { ...baseRenewal(situation.findings, situation.withinSeconds), ...corrections };
+  const planned = situation.plan(renewal);
+  return planned?.refusals.length === 0 && hasChanges(planned) ? { code: "renew", ...renewal } : null;
+}
+
+function findCorrections({ facts, findings }: SituationWithFacts): Pick<Renewal, "slots" | "addSans"> | null {
   const lacking = findings
     .filter((finding) => finding.code === "san-missing")
     .filter(({ unwritten }) => unwritten === undefined);
@@ -141,10 +149,7 @@ export function namesStep({ facts, findings, withinSeconds, plan }: SituationWit
   const slots = distinct(findings.flatMap((one) => (isCorrectedByName(one) ? (one.slot ?? []) : []))).filter(
     (id) => facts.slots.has(id),
   );
-  if (addSans.length + slots.length === 0) return null;
-  const renewal = { ...baseRenewal(findings, withinSeconds), slots, addSans };
-  const planned = plan(renewal);
-  return planned?.refusals.length === 0 && hasChanges(planned) ? { code: "renew", ...renewal } : null;
+  return addSans.length + slots.length === 0 ? null : { slots, addSans };
 }
 
 /**
@@ -153,7 +158,8 @@ export function namesStep({ facts, findings, withinSeconds, plan }: SituationWit
  */
 export function withCorrections(renewal: RenewStep, situation: SituationWithFacts): RenewStep {
   if (renewal.peers !== undefined) return renewal;
-  const corrections = namesStep(situation);
+  // The corrections alone would be refused if their CA has to be renewed first.
+  const corrections = findCorrections(situation);
   if (corrections === null) return renewal;
   const { decisions = [] } = situation.plan(renewal) ?? {};
   const due = decisions.filter(({ action }) => action === "renew");
