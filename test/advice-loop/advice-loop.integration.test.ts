@@ -15,6 +15,7 @@ const seedCount = 130;
 
 /** Combinations that have shown a fault in the product, and that are too rare for the seeds to cover. */
 const formerViolations = [
+  "kubeasz-ha: cluster-expired@node, copied-from-first-node@m2/kubelet-server, ca-missing@w1/ca, unlisted-truncated@m2/calico",
   "kubespray-ha: cluster-ca-expiring@ca, address-not-in-sans@m2/apiserver, ca-in-place-of-leaf@m3/etcd-server, anchor-not-renewed@m1/etcd-ca",
   "tos: certificate-empty@etcd-server",
   "tos: ca-of-other-cluster@etcd-ca",

@@ -25,6 +25,11 @@ function canWait(finding: AnyFinding): boolean {
   ].includes(code);
 }
 
+/** Restored certificates may have expired. If they are restored together, one renewal covers them all. */
+function needsBackup({ code, params }: AnyFinding): boolean {
+  return code === "link-dangling" || (code === "certificate-of-other-node" && !("isCorrected" in params));
+}
+
 function listOwnFiles(findings: readonly AnyFinding[]): readonly AnyFinding[] {
   return findings.filter(
     ({ address, unwritten }) => address.store === "file" && address.kind !== "object" && !unwritten,
@@ -51,7 +56,7 @@ export function withBlockingFixes(step: NextStep, facts: Facts, findings: readon
     (one) =>
       isBlocking(one, facts) ||
       (isLost && canWait(one)) ||
-      (step.code === "restore-certificates" && one.code === "link-dangling"),
+      (step.code === "restore-certificates" && needsBackup(one)),
   );
   if (fixes.length === 0 || step.code === "none") return step;
   const isExplanation = step.code === "resolve-refusals" || step.code === "resolve-finding";
