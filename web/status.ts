@@ -4,7 +4,11 @@ import type { ClusterRow, ClusterStatus } from "../src/daemon/views/documents.ts
 /** The API reports a partly checked cluster as `unreachable` or `healthy`, and a critical one as `due` or `unreachable`. */
 export type DisplayStatus = ClusterStatus | "partial" | "critical";
 
-export function toDisplayStatus({ status, isPartlyChecked, isCritical }: ClusterRow): DisplayStatus {
+export function toDisplayStatus({
+  status,
+  isPartlyChecked,
+  isCritical,
+}: Pick<ClusterRow, "status" | "isPartlyChecked" | "isCritical">): DisplayStatus {
   if (isCritical) return "critical";
   return isPartlyChecked ? "partial" : status;
 }

@@ -100,11 +100,11 @@ export function createQueries({ store, clock, commands, directory, listProblems 
         .slice(0, maxListedRuns)
         .map(({ record, run }) => toRunRow(record, run, lang)),
     run: async (id, lang, filter) => {
-      const findRecord = () => listAll(filter).find(({ runs }) => runs.some(({ order }) => order.key === id));
+      const findRecord = () => listAll(filter).find((one) => findRun(one, id) !== undefined);
       // The run may have been started on another replica a moment ago. A known run stays readable while only writes fail.
       if (store.database.outage() === null || findRecord() === undefined) await store.refresh();
       const record = findRecord();
-      const run = record?.runs.find(({ order }) => order.key === id);
+      const run = record && findRun(record, id);
       if (record === undefined || run === undefined) return null;
       const { cluster, plan: digest } = run.order;
       const { plans, output } = await store.database.read(async (sql) => ({
@@ -122,6 +122,11 @@ export function createQueries({ store, clock, commands, directory, listProblems 
       };
     },
   };
+}
+
+/** The id of a journal, which the dashboard and the command line show, selects its latest run. */
+function findRun({ runs }: ClusterRecord, id: string): RunRecord | undefined {
+  return runs.find(({ order }) => order.key === id) ?? runs.find(({ progress }) => progress.journalId === id);
 }
 
 /** Loads the lines of a run, and those of the interrupted runs that it resumes. */

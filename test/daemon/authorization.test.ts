@@ -161,6 +161,9 @@ describe("a plan", () => {
     expect((await listNotifications(context)).filter(({ kind }) => kind === "approval")).toMatchObject([
       { change: { en: pending } },
     ]);
+    await clock.jump(dayMs);
+    expect(getRow().pending).toBeUndefined();
+    expect((await listNotifications(context)).at(-1)).toMatchObject({ kind: "approval", isResolved: true });
   });
 
   it("waits again if an approver is removed before its window", async () => {

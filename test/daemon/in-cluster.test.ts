@@ -1,5 +1,6 @@
 // Findings inside a cluster: how the daemon stores, shows and exports them, and that they leave renewals alone.
 import { describe, expect, it } from "vitest";
+import { withLoggedCalls } from "../../src/core/checks/in-cluster/logged-calls.ts";
 import { fileAddress } from "../../src/core/model/address.ts";
 import { tryParseSelector } from "../../src/core/model/cluster/labels.ts";
 import { noReason } from "../../src/core/model/reason.ts";
@@ -146,3 +147,42 @@ it.each([
   const effect = { code: "requests-rejected", operations, resources, isPartial } as const;
   expect(statusHeadline({ code: "in-cluster", count: 1, effect }, now, "en")).toBe(expected);
 });
+
+it.each([
+  [{}, true],
+  [{ state: "stopped" }, undefined],
+  [{ container: "coredns" }, undefined],
+] as const)(
+  "takes a logged failure of a webhook with a URL for critical, given %j: %s",
+  async (change, isCritical) => {
+    const address = { kind: "url", host: "policy.example", port: 443 } as const;
+    const caller = { ...expiredWebhook.callers[0]!, address };
+    const facts = makeFacts({
+      callers: [caller],
+      backends: [{ address, state: "external", pods: [], workloads: [] }],
+    });
+    const line = `W0103 dispatcher.go:217] Failed calling webhook, failing closed ${caller.ref.webhook}: x509: certificate has expired`;
+    const params = {
+      pod: "kube-system/kube-apiserver-m1",
+      container: "kube-apiserver",
+      count: 1,
+      line,
+      ...change,
+    };
+    const finding = {
+      code: "log-unauthorized",
+      severity: "warning",
+      node: "m1",
+      slot: null,
+      name: "",
+      address: fileAddress("m1", ""),
+      params,
+    } as const;
+    const fleet = await startFleet([
+      { id: "prod", days: 200, inCluster: toScan(check(withLoggedCalls(facts, [finding]))).inCluster },
+    ]);
+    const { row } = fleet.service.cluster("prod", "en")!;
+    expect(row.isCritical).toBe(isCritical);
+    expect(row.effect).not.toMatch(/Healthy|No action/);
+  },
+);

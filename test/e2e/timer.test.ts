@@ -2,6 +2,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { shellQuote } from "../../src/report/shell.ts";
 import { readCommands } from "../support/guides.ts";
 import { needs } from "../support/prerequisites.ts";
 import { listFiringAlerts } from "../support/promtool.ts";
@@ -20,6 +21,15 @@ const patiently = { interval: 1000, timeout: 300_000 };
 
 const type = (cluster: Cluster, host: string, commands: string): Promise<string> =>
   cluster.exec(host, `set -e; umask 077; cd /usr/local/perennial\n${commands}`);
+/** Types commands in a root shell of ops, with the PATH of a login shell. */
+const typeWithSudo = (cluster: Cluster, host: string, commands: string) =>
+  cluster.run([
+    "ssh",
+    "-l",
+    "ops",
+    host,
+    `sudo sh -ec ${shellQuote(`PATH=/usr/local/bin:$PATH; cd /usr/local/perennial\n${commands}`)}`,
+  ]);
 const readLog = (cluster: Cluster, host: string): Promise<string> =>
   cluster.exec(host, "journalctl -u perennial-renew -o cat --no-pager");
 const readAdvisedLog = (cluster: Cluster, host: string): Promise<string> =>
@@ -81,7 +91,7 @@ async function startRun(cluster: Cluster): Promise<void> {
       .map((host) => statSync(cluster.path(host, "/etc/kubernetes/scheduler.conf")).ino)
       .join();
   const before = read();
-  await type(cluster, "m1", `echo RENEW_ARGS=scheduler.conf >/etc/perennial/renew.env; ${start} --no-block`);
+  await type(cluster, "m1", `echo RENEW_ARGS=scheduler.conf >>/etc/perennial/renew.env; ${start} --no-block`);
   await expect.poll(read, { timeout: 90_000 }).not.toBe(before);
 }
 
@@ -94,14 +104,7 @@ describe("the timers of three hardened control-plane nodes", needs("cluster", "p
     if (prepared.has(cluster)) return cluster;
     await cluster.run(["harden"]);
     // The hosts share /usr/local, so they cannot install in parallel.
-    for (const host of cluster.controlPlane) {
-      await type(
-        cluster,
-        host,
-        `cp /home/ops/.ssh/known_hosts /root/.ssh/
-        ${init} --ssh-user ops --ssh-key /home/ops/.ssh/id_ed25519\n${install}`,
-      );
-    }
+    for (const host of cluster.controlPlane) await typeWithSudo(cluster, host, `${init}\n${install}`);
     prepared.add(cluster);
     return cluster;
   }
@@ -162,7 +165,7 @@ describe("the timers of three hardened control-plane nodes", needs("cluster", "p
   ])("raise an alert until a %s run is resumed", async (_, interrupt, ownCode, otherCode) => {
     const cluster = await getClusterWithTimers();
     await startRun(cluster);
-    await type(cluster, "m1", `${interrupt}; rm /etc/perennial/renew.env`);
+    await type(cluster, "m1", `${interrupt}; sed -i /RENEW_ARGS/d /etc/perennial/renew.env`);
     await cluster.ssh("m2", start);
     for (const [host, code] of [
       ["m1", ownCode],
@@ -171,7 +174,7 @@ describe("the timers of three hardened control-plane nodes", needs("cluster", "p
       expect(readMetric(cluster, host, "exit_code"), await readAdvisedLog(cluster, host)).toBe(code);
       expect(listAlerts(cluster, host)).toEqual(failed);
     }
-    await cluster.exec("m1", "perennial resume -f /etc/perennial/cluster.yaml");
+    await typeWithSudo(cluster, "m1", "perennial resume -f /etc/perennial/cluster.yaml");
     await cluster.exec("m2", start);
     expect(listAlerts(cluster, "m2")).toEqual([]);
   });

@@ -34,6 +34,9 @@ it(
 
     await renewEarly(planner, approver);
     const run = approver.url();
+    const shownId = (await approver.locator(".crumb").innerText()).split(" / ").at(-1);
+    await planner.goto(`/runs/${shownId}`);
+    await planner.waitForURL(run);
     await requestRollback(planner, run);
     await button(approver, "Confirm rollback").waitFor();
     const users = readFileSync(webConfig, "utf8");

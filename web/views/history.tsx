@@ -10,6 +10,7 @@ import { ProblemMessage } from "../parts/problem-message.tsx";
 import { Title } from "../parts/title.tsx";
 import { useAction } from "../parts/use-action.ts";
 import { prefix } from "../prefix.ts";
+import { toDisplayStatus } from "../status.ts";
 
 export function History({ cluster, user }: Pick<Address, "cluster" | "user">): JSX.Element {
   const page = usePage();
@@ -103,10 +104,10 @@ function Filter({ query }: { readonly query: string }): JSX.Element {
   );
 }
 
-function getShape({ status, runState, isIncomplete }: HistoryEntry): readonly [Shape, Tone] {
+function getShape({ status, runState, isIncomplete, ...entry }: HistoryEntry): readonly [Shape, Tone] {
   if (runState !== undefined) return getRunShape(runState, isIncomplete);
   // The only other entry with an outcome is a refused request.
-  return shapes[status ?? "due"];
+  return shapes[status === null ? "due" : toDisplayStatus({ ...entry, status })];
 }
 
 function Line({ entry }: { readonly entry: HistoryEntry }): JSX.Element {

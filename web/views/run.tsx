@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { CellState, RunView } from "../../src/daemon/views/documents.ts";
-import { linkTo, useDocument, usePage } from "../page.ts";
+import { linkTo, useDocument, usePage, addressWith } from "../page.ts";
 import { Dependants } from "../parts/dependants.tsx";
 import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
 import { Icon, type Shape, type Tone } from "../parts/icon.tsx";
@@ -19,6 +19,11 @@ export function Run({ id }: { readonly id: string }): JSX.Element {
   const { value: run, problem, isGone } = useDocument<RunView>(`runs/${encodeURIComponent(id)}`);
   const now = useNow(1000);
   useAnnouncements(run);
+  const currentId = run?.id ?? id;
+  // The URL may hold the id of the journal. Updates are announced under that of the run.
+  useEffect(() => {
+    if (currentId !== id) page.go(addressWith(page, { view: "runs", id: currentId }), "replace");
+  }, [page, id, currentId]);
   if (isGone === true) return <MissingRun />;
   if (run === null) return <DocumentPlaceholder title={words.run} problem={problem} />;
   const {

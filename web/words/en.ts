@@ -29,7 +29,7 @@ const planStates: Record<PlanState, string> = {
 };
 const runStates: Record<RunRow["state"], string> = {
   running: "running",
-  succeeded: "renewed and verified",
+  succeeded: "completed and verified",
   "rolled-back": "rolled back",
   stopped: "interrupted",
   ended: "ended outside the daemon",

@@ -28,7 +28,7 @@ const planStates: Record<PlanState, string> = {
 };
 const runStates: Record<RunRow["state"], string> = {
   running: "进行中",
-  succeeded: "已续期并通过验证",
+  succeeded: "已完成并通过验证",
   "rolled-back": "已回滚",
   stopped: "已中断",
   ended: "已在守护进程之外结束",

@@ -121,5 +121,7 @@ export type Notification = NotificationBase &
         readonly kind: "approval";
         readonly severity: "warning";
         readonly change: Localized<PendingChange>;
+        /** Set if the change no longer waits with these approvals. */
+        readonly isResolved?: true;
       }
   );

@@ -73,22 +73,26 @@ function routeRun(
 
 function routeApproval(
   receiver: Receiver,
-  { cluster, labels, at, row, severity, change }: ApprovalNotification,
+  { cluster, labels, at, row, severity, change, isResolved }: ApprovalNotification,
 ): readonly Message[] {
   if (!acceptsSeverity(receiver, severity) || !matchesSelector(receiver.selector, labels)) return [];
+  if (isResolved && receiver.kind !== "alertmanager") return [];
   const { kind, id, approvals } = change.en;
   const names = approvals.given.map(({ by }) => by);
-  return listEventMessages(receiver, {
-    cluster,
-    status: row.en.status,
-    summary: localize((lang) => notificationMessages(lang).approvalNeeded(change[lang].title)),
-    detail: localize((lang) =>
-      notificationMessages(lang).approvals(approvals.count, approvals.required, names),
-    ),
-    command: null,
-    path: id === null ? toPath("clusters", cluster) : toPath(kind === "plan" ? "plans" : "runs", id),
-    alert: { name: "PerennialApproval", severity, startsAt: at, endsAt: null },
-  });
+  const startsAt = Math.max(...approvals.given.map((one) => one.at));
+  return [
+    {
+      cluster,
+      status: row.en.status,
+      summary: localize((lang) => notificationMessages(lang).approvalNeeded(change[lang].title)),
+      detail: localize((lang) =>
+        notificationMessages(lang).approvals(approvals.count, approvals.required, names),
+      ),
+      command: null,
+      path: id === null ? toPath("clusters", cluster) : toPath(kind === "plan" ? "plans" : "runs", id),
+      alert: { name: "PerennialApproval", severity, startsAt, endsAt: isResolved ? at : null },
+    },
+  ];
 }
 
 function toPath(view: "clusters" | "plans" | "runs", id: string): string {

@@ -11,7 +11,7 @@ import {
   mapPlans,
   isRegularRenewal,
 } from "../model/records.ts";
-import { hasEnoughApprovals } from "./authorization.ts";
+import { hasEnoughApprovals, listOfferedWindows, listValidApprovals } from "./authorization.ts";
 import { countFailures, maxFailures, retryAt } from "./failures.ts";
 import { hasVerifiedOutage } from "./outage.ts";
 import { needsPlan } from "./planning.ts";
@@ -55,8 +55,17 @@ export function reviewPlans(current: ClusterRecord, assessment: Assessment, now:
   // A file that is being edited can be invalid for a moment. No run starts meanwhile.
   if (record.file.error !== null && !record.isRemoved) return record;
   return mapPlans(record, (plan) =>
-    isOpenPlan(plan) ? reviewPlan(plan, record, { assessment, now }) : plan,
+    isOpenPlan(plan)
+      ? reviewPlan(withoutExpiredApprovals(plan, record, now), record, { assessment, now })
+      : plan,
   );
+}
+
+function withoutExpiredApprovals(plan: PlanRecord, { file }: ClusterRecord, now: number): PlanRecord {
+  // Complete approvals last as long as their decision.
+  if (!plan.approvals?.length || plan.decision?.isAutomatic === false) return plan;
+  const approvals = listValidApprovals(plan, listOfferedWindows(file.policy, now), now);
+  return approvals.length === plan.approvals.length ? plan : { ...plan, approvals };
 }
 
 function reviewPlan(

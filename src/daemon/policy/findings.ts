@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { type CoverageGap, listCoverageGaps } from "../../core/checks/coverage-gaps.ts";
 import { fileAddress } from "../../core/model/address.ts";
 import type { AnyFinding, FindingCode } from "../../core/model/checks/finding.ts";
+import { groupBy } from "../../core/model/group-by.ts";
 import type { ScannedCertificate, ScanResult } from "../model/scan-result.ts";
 
 const expiringCodes: ReadonlySet<FindingCode> = new Set(["certificate-expiring", "authority-expiring"]);
@@ -68,6 +69,18 @@ export function isExpiryWarning({ code, severity }: AnyFinding): boolean {
 /** Checks whether a finding only warns of an expiry that a scheduled renewal prevents. */
 export function isScheduledExpiry(finding: AnyFinding, scheduledSlots: ReadonlySet<string | null>): boolean {
   return isExpiryWarning(finding) && scheduledSlots.has(finding.slot);
+}
+
+/** Groups findings by code. The expiry of copies forms a separate group, so that the counts equal those of the status and the plan. */
+export function groupFindingsByCode(
+  { certificates }: ScanResult,
+  findings: readonly AnyFinding[],
+): readonly (readonly AnyFinding[])[] {
+  const copies = new Set(certificates.flatMap(({ slot, management }) => (management === "copy" ? slot : [])));
+  const isCopy = ({ code, slot }: AnyFinding): boolean =>
+    code.startsWith("certificate-expir") && copies.has(slot ?? "");
+  const sorted = findings.toSorted((a, b) => Number(isCopy(a)) - Number(isCopy(b)));
+  return [...groupBy(sorted, (one) => `${one.code} ${isCopy(one)}`).values()];
 }
 
 export function listUnreachableNodes(scan: ScanResult): readonly string[] {

@@ -29,7 +29,9 @@ export function reconcile(changed: ClusterRecord, context: TransitionContext): R
   const run = findQueuedRun(record);
   const followUp = reviewFollowUp(record, now);
   const times = [
-    ...(followUp?.approvals ?? []).map(({ at }) => at + approvalLifetimeMs),
+    ...[followUp, ...listPlans(record).filter(isOpenPlan)]
+      .flatMap((change) => change?.approvals ?? [])
+      .map(({ at }) => at + approvalLifetimeMs),
     assessment.changesAt,
     notifyAt,
     retryAt(record),

@@ -18,7 +18,7 @@ import {
   type ServedCertificate,
 } from "../model/scan-result.ts";
 import { isAutomaticRenewalPaused } from "../policy/approval.ts";
-import { isRenewable, isScheduledExpiry } from "../policy/findings.ts";
+import { isRenewable, isScheduledExpiry, groupFindingsByCode } from "../policy/findings.ts";
 import type { Reconciled } from "../policy/reconcile.ts";
 import { hasAutomaticRenewal } from "../policy/renewal.ts";
 import type {
@@ -108,7 +108,7 @@ function groupFindings(
     );
   const renderGroups = (isScheduled: boolean): readonly ShownFinding[] => {
     const findings = scan.findings.filter((one) => isScheduledExpiry(one, scheduledSlots) === isScheduled);
-    return [...groupBy(findings, ({ code }) => code)].flatMap(([code, all]) => render(code, all));
+    return groupFindingsByCode(scan, findings).flatMap((group) => render(group[0]?.code ?? "", group));
   };
   const text = serveMessages(lang).renewalScheduled;
   const scheduled = { severity: "info", next: [text], actions: [{ text }] } as const;

@@ -1,7 +1,6 @@
 // Compares a cluster's record before and after a change, and returns the history entries and notifications for the change.
 import type { AnyFinding } from "../../core/model/checks/finding.ts";
 import { distinct } from "../../core/model/distinct.ts";
-import { groupBy } from "../../core/model/group-by.ts";
 import type { Language } from "../../report/language.ts";
 import { serveMessages, statusHeadline } from "../../report/text/checks/cluster-status-text.ts";
 import { renderFindingGroups } from "../../report/text/checks/finding-text.ts";
@@ -17,6 +16,7 @@ import {
   isOpenPlan,
 } from "../model/records.ts";
 import type { ScanResult } from "../model/scan-result.ts";
+import { groupFindingsByCode } from "../policy/findings.ts";
 import { needsJournals } from "../policy/journals.ts";
 import { findExpired, findExpiring, findOtherProblem, findOutage } from "../policy/problems.ts";
 import type { Reconciled } from "../policy/reconcile.ts";
@@ -85,7 +85,15 @@ export function listNotifications(change: RecordChange): readonly Notification[]
         ...(severity === "warning" && { failure: describeRunFailure(run, change, now) }),
       });
   }
-  for (const pending of listNewPendingChanges(change))
+  for (const pending of listPendingOnlyIn(before, record, now))
+    notifications.push({
+      ...common(),
+      kind: "approval",
+      severity: "warning",
+      change: pending,
+      isResolved: true,
+    });
+  for (const pending of listPendingOnlyIn(record, before, now))
     notifications.push({ ...common(), kind: "approval", severity: "warning", change: pending });
   const [previous, { status, severity }] = [before.notified, record.notified];
   if (status !== previous.status || severity !== previous.severity)
@@ -93,9 +101,13 @@ export function listNotifications(change: RecordChange): readonly Notification[]
   return notifications;
 }
 
-/** Returns the changes that have just gained or lost an approval, and need another one. */
-function listNewPendingChanges({ before, record, now }: RecordChange): readonly Localized<PendingChange>[] {
-  const known = new Set(listPendingChanges(before, now, "en").map((one) => JSON.stringify(one)));
+/** Returns the pending changes of `record` that `other` lacks, or has with other approvals. */
+function listPendingOnlyIn(
+  record: ClusterRecord,
+  other: ClusterRecord,
+  now: number,
+): readonly Localized<PendingChange>[] {
+  const known = new Set(listPendingChanges(other, now, "en").map((one) => JSON.stringify(one)));
   const { en, zh } = localize((lang) => listPendingChanges(record, now, lang));
   return en.flatMap((one, index) =>
     known.has(JSON.stringify(one)) ? [] : { en: one, zh: zh[index] ?? one },
@@ -171,11 +183,10 @@ function describeFindingsOnlyIn(scan: ScanResult, other: ScanResult): readonly L
   const problems = ({ findings, inCluster }: ScanResult): readonly AnyFinding[] =>
     [...findings, ...(inCluster?.findings ?? [])].filter(({ severity }) => severity !== "info");
   const codes = new Set(problems(other).map(({ code }) => code));
-  const groups = groupBy(
-    problems(scan).filter(({ code }) => !codes.has(code)),
-    ({ code }) => code,
+  const added = problems(scan).filter(({ code }) => !codes.has(code));
+  return groupFindingsByCode(scan, added).map((findings) =>
+    localize((lang) => summarize(findings, scan, lang)),
   );
-  return [...groups.values()].map((findings) => localize((lang) => summarize(findings, scan, lang)));
 }
 
 function summarize(findings: readonly AnyFinding[], { at, nodes }: ScanResult, lang: Language): string {

@@ -17,10 +17,18 @@ export function toHistoryEntry(event: StoredHistoryEvent, lang: Language): Histo
     status,
     run,
     ...(body.kind === "run" && { runState: body.state, ...(body.isIncomplete && { isIncomplete: true }) }),
+    ...qualifyStatus(body),
     outcome: describeOutcome(event, lang),
     text: describeEvent(body, at, lang),
     more: "told" in body ? body.told.slice(1).map((text) => text[lang]) : [],
   };
+}
+
+/** Returns the fields with which the overview qualifies a status. */
+function qualifyStatus(body: HistoryBody): Pick<HistoryEntry, "isCritical" | "isPartlyChecked"> {
+  if (body.kind !== "standing") return {};
+  if ("effect" in body.reason) return { isCritical: true };
+  return body.reason.code === "partly-checked" || "isPartial" in body.reason ? { isPartlyChecked: true } : {};
 }
 
 function describeOutcome({ status, body }: StoredHistoryEvent, lang: Language): string {
@@ -28,6 +36,8 @@ function describeOutcome({ status, body }: StoredHistoryEvent, lang: Language): 
   if (body.kind === "run" && body.outcome) return serveMessages(lang).operation.outcomes[body.outcome];
   if (body.kind === "run") return body.isIncomplete ? messages.incomplete : messages.outcomes[body.state];
   if (body.kind === "refused") return messages.refusedOutcome;
+  const { isCritical, isPartlyChecked } = qualifyStatus(body);
+  if (isCritical || isPartlyChecked) return messages.statuses[isCritical ? "critical" : "partial"];
   return status === null ? "" : messages.statuses[status];
 }
 

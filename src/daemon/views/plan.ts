@@ -18,7 +18,7 @@ import type { ProposedOperation } from "../model/proposal.ts";
 import { type PlanRecord, type Approval, isRegularRenewal } from "../model/records.ts";
 import type { ScanResult } from "../model/scan-result.ts";
 import { findApiImpact, findFirstExpiry, listStillExpired, type PlanContext } from "../policy/api-impact.ts";
-import { listValidApprovals, countRequiredApprovals, listOfferedWindows } from "../policy/authorization.ts";
+import { countRequiredApprovals } from "../policy/authorization.ts";
 import { toPlanArguments } from "../policy/renewal.ts";
 import type { TimeWindow } from "../policy/windows.ts";
 import type { PlanRow, PlanView, StartOption, ApprovalsView } from "./documents.ts";
@@ -36,13 +36,12 @@ export interface PlanRowSource extends PlanContext {
   readonly file?: ClusterFile | undefined;
 }
 
-function describeApprovals(plan: PlanRecord, { file, now }: PlanRowSource): Pick<PlanRow, "approvals"> {
+function describeApprovals(
+  { approvals = [] }: PlanRecord,
+  { file }: PlanRowSource,
+): Pick<PlanRow, "approvals"> {
   const required = countRequiredApprovals(file ?? {});
-  if (file === undefined || required === 1) return {};
-  const { approvals = [], decision } = plan;
-  const isFinal = decision?.isAutomatic === false || approvals.length === 0;
-  const valid = isFinal ? approvals : listValidApprovals(plan, listOfferedWindows(file.policy, now), now);
-  return { approvals: toApprovalsView(valid, required) };
+  return required === 1 ? {} : { approvals: toApprovalsView(approvals, required) };
 }
 
 export function toApprovalsView(approvals: readonly Approval[], required: number): ApprovalsView {

@@ -159,6 +159,12 @@ function renderLog({ run, plan, output: { lines } }: RunDetails, lang: Language)
     run.state === "cancelled" || run.progress.hasResult || run.progress.errorCodes.length > 0;
   const entries = lines.flatMap((line) => {
     const { at } = line;
+    // The signal that cancelled a run is no failure.
+    if (
+      run.state === "cancelled" &&
+      ("error" in line || ("event" in line && line.event.type === "step-failed"))
+    )
+      return [];
     if ("error" in line) return [{ at, phase: "failed", text: line.error.message[lang] }];
     if ("gone" in line) return hasOutcome ? [] : [{ at, phase: "failed", text: messages.cutOff }];
     if ("note" in line) return [{ at, phase: "", text: line.note[lang] }];

@@ -3,6 +3,7 @@ import type { RenewalPolicy } from "../../core/model/cluster/renewal-policy.ts";
 import { dayMs } from "../../core/model/duration.ts";
 import { groupBy } from "../../core/model/group-by.ts";
 import type { ScanResult } from "../model/scan-result.ts";
+import { listReported, listUnrotated } from "../policy/findings.ts";
 import { listInClusterExpiries } from "../policy/in-cluster.ts";
 import { isRenewedAutomatically, renewalAt } from "../policy/renewal.ts";
 import type { ExpiryMark } from "./documents.ts";
@@ -17,9 +18,18 @@ export function listExpiryMarks(
   const days = new Map<string, ExpiryMark>();
   // If another program renews all certificates, as in k3s, those that are only observed are the cluster's own.
   const showsObserved = !scan.certificates.some(({ management }) => management === "renew");
+  // A kubelet rotates its own certificate, unless `check` reports it.
+  const unrotated = new Set([
+    ...listUnrotated(scan),
+    ...listReported(scan, "certificate-expired", ["critical"]),
+  ]);
   for (const certificate of scan.certificates) {
     const { kind, management, notAfter } = certificate;
-    if (notAfter === null || management === "kubelet" || (management === "observe" && !showsObserved))
+    if (
+      notAfter === null ||
+      (management === "kubelet" && !unrotated.has(certificate)) ||
+      (management === "observe" && !showsObserved)
+    )
       continue;
     const key = `${kind} ${Math.floor(notAfter / dayMs)}`;
     const mark = days.get(key);

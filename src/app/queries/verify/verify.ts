@@ -1,6 +1,7 @@
 // Implements `verify`: runs `check`, then verifies the running nodes, the etcd cluster and the API.
 import { worstFirst, findWorstSeverity } from "../../../core/checks/check.ts";
 import type { Facts } from "../../../core/checks/facts.ts";
+import { withLoggedCalls } from "../../../core/checks/in-cluster/logged-calls.ts";
 import { adaptToOpenRotations } from "../../../core/checks/nodes/open-rotation.ts";
 import {
   etcdClusterFindings,
@@ -88,7 +89,9 @@ function verifyNodes(target: Target, request: VerifyRequest): Promise<VerifyResu
     const isShown = inCluster !== null && (inCluster.isRead || hasListedNodes(api.sweep.answer));
     const options = { withinMs, acceptsUncheckedBackends: target.cluster?.acceptsUncheckedBackends === true };
     return {
-      check: isShown ? withInCluster(ofNodes, checkInCluster(inCluster.facts, options)) : ofNodes,
+      check: isShown
+        ? withInCluster(ofNodes, checkInCluster(withLoggedCalls(inCluster.facts, findings), options))
+        : ofNodes,
       proofs,
     };
   });

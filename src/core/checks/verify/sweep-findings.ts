@@ -37,7 +37,7 @@ declare module "../../model/checks/finding.ts" {
       readonly pod: string;
       readonly container: string;
       readonly count: number;
-      /** The newest log line that reports the failure, truncated to 200 characters. */
+      /** The newest log line that reports the failure, truncated to 400 characters. */
       readonly line: string;
       /** Set if the failure has stopped, or may still stop because the control plane has just started. */
       readonly state?: "stopped" | "settling";

@@ -10,6 +10,7 @@ import {
   texts,
   timestamp,
 } from "./common.ts";
+import { clusterRowSchema } from "./overview.ts";
 import { runStateSchema } from "./run.ts";
 
 export const historyEntrySchema = describe(
@@ -28,6 +29,8 @@ export const historyEntrySchema = describe(
       v.nullable(clusterStatusSchema),
       "The new status; null if the event is no change of status.",
     ),
+    isCritical: clusterRowSchema.entries.isCritical,
+    isPartlyChecked: clusterRowSchema.entries.isPartlyChecked,
     outcome: text("The new status or the outcome of the run, as text; may be empty."),
     runState: v.exactOptional(runStateSchema),
     isIncomplete: v.exactOptional(

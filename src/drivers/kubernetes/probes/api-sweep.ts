@@ -28,7 +28,7 @@ import { classifyProbeError, withProbe, type Probe } from "./probe.ts";
 const maxLogs = 30;
 const tailLines = 200;
 const logLimit = 128 * 1024;
-const lineLimit = 200;
+const lineLimit = 400;
 /** The delays between attempts to read a log. */
 const retryDelaysMs = [250, 750, 1500, 2500];
 

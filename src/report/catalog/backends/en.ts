@@ -105,7 +105,7 @@ export const backendsWords = {
     },
     "backend-call-failed": {
       meaning:
-        "A request to an aggregated API or a conversion webhook failed, and no certificate is known to be the cause.",
+        "A request to an aggregated API or a webhook failed, and no certificate is known to be the cause.",
       message: ({ params: p }) =>
         [
           `a request through the API server failed (${p.reason})`,

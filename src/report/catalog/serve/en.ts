@@ -62,12 +62,12 @@ const reasons = (now: number): MessagesOf<ClusterStatusReason> => {
     "partly-checked": () => verdict(true),
     undoing: () => "Rollback in progress.",
     "no-answer": ({ since }) => `No response since ${moment(since)}.`,
-    "node-silent": ({ nodes }) => `No response from ${nodes.join(", ")}.`,
+    "node-silent": ({ nodes }) => `${nodes.join(", ")} could not be checked.`,
     "file-broken": () => "The cluster file is invalid.",
     "not-read-yet": () => "Not scanned yet.",
     "renews-itself": ({ at, isPartial }) => `${verdict(isPartial)} Renews automatically on ${day(at)}.`,
     "asks-later": ({ at, endsAt, isPartial }) =>
-      `${verdict(isPartial)} Certificates expire on ${day(endsAt)}. No action is needed until ${day(at)}.`,
+      `${verdict(isPartial)} Certificates expire on ${day(endsAt)}. ${isPartial ? "Their renewal is due on" : "No action is needed until"} ${day(at)}.`,
     "no-certificates": () => "No certificates were found.",
   };
 };
@@ -103,7 +103,7 @@ const details = (now: number): MessagesOf<ClusterStatusDetail> => ({
     `${failures === 1 ? "The last run" : `The last ${failures} runs`} failed. Fix the cause, then approve a plan.`,
   paused: ({ failures }) =>
     `${failures === 1 ? "The last run" : `The last ${failures} runs`} failed. Automatic renewal is paused until you approve a plan.`,
-  starts: ({ at }) => `Approved. Scheduled start: ${localTime(now, "en").moment(at)}.`,
+  starts: ({ at }) => `The plan is approved. Scheduled start: ${localTime(now, "en").moment(at)}.`,
   warnings: ({ count }) => (count === 1 ? "1 warning." : `${count} warnings.`),
   "rotation-open": () => "A key rotation is not finished.",
   "run-first": ({ run }) => `Run ${run} was interrupted. Resume it or roll it back first.`,
@@ -232,10 +232,12 @@ export const serveEn = {
       unknown: "unknown",
       stale: "stale",
       healthy: "healthy",
+      critical: "critical",
+      partial: "partly checked",
     },
     outcomes: {
       running: "running",
-      succeeded: "renewed and verified",
+      succeeded: "completed and verified",
       "rolled-back": "rolled back",
       stopped: "interrupted",
       ended: "ended outside the daemon",

@@ -48,12 +48,12 @@ export const serveZh: typeof serveEn = {
       "partly-checked": () => verdict(true),
       undoing: () => "正在回滚。",
       "no-answer": ({ since }) => `自 ${moment(since)} 起无响应。`,
-      "node-silent": ({ nodes }) => `${nodes.join("、")} 无响应。`,
+      "node-silent": ({ nodes }) => `无法检查 ${nodes.join("、")}。`,
       "file-broken": () => "集群文件有错误。",
       "not-read-yet": () => "尚未扫描。",
       "renews-itself": ({ at, isPartial }) => `${verdict(isPartial)}${day(at)}自动续期。`,
       "asks-later": ({ at, endsAt, isPartial }) =>
-        `${verdict(isPartial)}证书将于 ${day(endsAt)}到期，${day(at)}之前无需操作。`,
+        `${verdict(isPartial)}证书将于 ${day(endsAt)}到期，${day(at)}${isPartial ? "起需要续期" : "之前无需操作"}。`,
       "no-certificates": () => "没有找到证书。",
     };
   },
@@ -189,10 +189,12 @@ export const serveZh: typeof serveEn = {
       unknown: "未知",
       stale: "已过时",
       healthy: "健康",
+      critical: "严重",
+      partial: "部分检查",
     },
     outcomes: {
       running: "执行中",
-      succeeded: "已续期并通过验证",
+      succeeded: "已完成并通过验证",
       "rolled-back": "已回滚",
       stopped: "已中断",
       ended: "已在守护进程之外结束",
