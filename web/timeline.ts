@@ -153,5 +153,5 @@ function chooseMarkerColor(
   if (mark.renewsAt !== null) return "self";
   if (mark.kind === "leaf" && status === "running") return "live";
   const isFirst = first !== undefined && mark.at - first.at < 30 * dayMs;
-  return row.status === "due" && isFirst ? "due" : "";
+  return status === "due" && isFirst ? "due" : "";
 }

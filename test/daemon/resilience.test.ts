@@ -204,7 +204,7 @@ it("starts in the chosen window, and not before", async () => {
   const row = service.plans("en").find(({ cluster }) => cluster === "edge-hz");
   const window = (await service.plan(row?.id ?? "", "en"))?.starts.find(({ id }) => id !== "now");
   await service.approve(row?.id ?? "", { start: window?.id ?? "", ticket: "", allowed: false }, wei);
-  expect(service.cluster("edge-hz", "en")?.row.detail).toMatch(/^Approved\. Scheduled start: /);
+  expect(service.cluster("edge-hz", "en")?.row.detail).toMatch(/^The plan is approved\. Scheduled start: /);
   expect(service.overview("en").counts.plans).toBe(5);
   expect((await service.plan(row?.id ?? "", "en"))?.facts[0]).toEqual({
     label: "Starts",

@@ -92,7 +92,9 @@ it("only warns of an expired kubeconfig of root on a healthy node", { timeout },
 
 it("does not attribute the first expiry date to certificates that expired later", { timeout }, async () => {
   const { view } = await scanCluster(["m1", "m2", "m3"].map((node) => fixture(`kubeadm-ha-expired/${node}`)));
-  expect(view().row.headline).toMatch(/^\d+ certificates have expired, the first on Nov \d+, 2024\b/);
+  expect(view().row.headline).toMatch(
+    /^33 certificates and 3 copies have expired, the first on Nov \d+, 2024\b/,
+  );
 });
 
 it(

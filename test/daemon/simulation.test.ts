@@ -46,3 +46,29 @@ it("has no certificate that is not valid yet", async () => {
     .flatMap(({ scan }) => scan!.certificates.map(({ notBefore }) => notBefore!));
   expect(Math.max(...starts)).toBeLessThanOrEqual(start);
 });
+
+it("begins each row with the effect on its cluster", async () => {
+  const { service } = await simulated();
+  expect(
+    Object.fromEntries(service.overview("en").clusters.map(({ id, effect }) => [id, effect])),
+  ).toMatchObject({
+    "pay-prod": "The control plane is failing.",
+    "edge-hz": "Without a renewal, the control plane starts to fail on Mar 10.",
+    "shop-prod": "Without a restart, some connections start to fail on Mar 13.",
+    "depot-bj": "The state of the cluster is unknown.",
+  });
+});
+
+it.each([
+  [300, "cancelled", /^Without a renewal/],
+  [7_000, "stopped", /^No renewal or repair can start/],
+])("ends a run that is stopped after %i ms as %s", async (ms, state, effect) => {
+  const { service, clock } = await simulated();
+  const { id } = service.plans("en").find(({ cluster }) => cluster === "edge-hz")!;
+  await service.approve(id, { start: "now", ticket: "", allowed: false }, wei);
+  await clock.pass(ms);
+  await service.stopRun(service.runs("en")[0]!.id, wei);
+  await clock.pass(minuteMs);
+  expect(service.runs("en")).toMatchObject([{ state }]);
+  expect(service.cluster("edge-hz", "en")?.row.effect).toMatch(effect);
+});

@@ -102,11 +102,17 @@ export function simulateRuns(options: SimulatedRunsOptions): Omit<Commands, "sca
   };
 }
 
-function toJournal({ order, journalId, plan, pending }: SimulatedRun): Journal {
+/** As a real run does, one that is stopped before its files are staged ends without a change. */
+function isAbandoned({ isStopRequested, pending }: SimulatedRun): boolean {
+  return isStopRequested && pending.some((event) => event.type === "step-done" && event.phase === "stage");
+}
+
+function toJournal(run: SimulatedRun): Journal {
+  const { order, journalId, plan, pending } = run;
   const result = order.what === "rollback" ? "rolled-back" : "succeeded";
   return {
     run: journalId,
-    state: pending.length > 0 ? "running-or-crashed" : result,
+    state: isAbandoned(run) ? "abandoned" : pending.length > 0 ? "running-or-crashed" : result,
     startedAt: order.startedAt,
     planDigest: plan?.digest ?? "",
     actor: { host: "", pid: 0 },
@@ -127,8 +133,8 @@ function advance(run: SimulatedRun, options: SimulatedRunsOptions): void {
   }
   if (!isInterrupted && renewal !== undefined) renew(order.cluster, renewal);
   if (order.what === "rollback") rollBack(order.cluster, journalId);
-  setInterruptedRun(order.cluster, isInterrupted ? journalId : null);
-  const outcome = isInterrupted ? "interrupted" : "succeeded";
+  const outcome = isAbandoned(run) ? "abandoned" : isInterrupted ? "interrupted" : "succeeded";
+  setInterruptedRun(order.cluster, outcome === "interrupted" ? journalId : null);
   report(run, { at, result: { run: journalId, outcome, rolledBack: order.what === "rollback" } });
   report(run, { at, gone: true });
 }

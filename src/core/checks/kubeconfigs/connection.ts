@@ -55,10 +55,10 @@ export function checkConnection(facts: Facts, entry: KubeconfigEntry): readonly 
     const [setting, other] = entry.conflict;
     return [report("kubeconfig-settings-conflict", "warning", { path, setting, other })];
   }
-  if (!reachesApiServer(facts, entry)) return [];
-  // Before Kubernetes 1.20, the cluster's own kubeconfigs could use the insecure port.
-  if (lacksTls(entry) && tryParseEndpoint(entry.cluster?.server ?? "")?.port !== 8080)
-    return [report("kubeconfig-without-tls", "warning", { path })];
+  if (!reachesApiServer(facts, entry))
+    return reachesApiServer(facts, withHttps(entry))
+      ? [report("kubeconfig-without-tls", "warning", { path })]
+      : [];
   const host = findMissingName(facts, entry);
   // If the cluster's own kubeconfigs use that name, the fault is in the API server's certificate.
   if (host !== null && !listServers(facts).some((one) => one.host === host))
@@ -79,8 +79,11 @@ function lacksContext({ kubeconfigs = [] }: Facts, entry: KubeconfigEntry): bool
   );
 }
 
-export function lacksTls({ cluster }: KubeconfigEntry): boolean {
-  return /^http:/i.test(cluster?.server ?? "");
+function withHttps(entry: KubeconfigEntry): KubeconfigEntry {
+  const { cluster } = entry;
+  return cluster?.server
+    ? { ...entry, cluster: { ...cluster, server: cluster.server.replace(/^http:/i, "https:") } }
+    : entry;
 }
 
 function getDirectory({ file }: KubeconfigEntry): string {

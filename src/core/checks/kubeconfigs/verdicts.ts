@@ -11,13 +11,7 @@ import { isSameAuthority } from "../certificates/issuer-checks.ts";
 import { findOriginalSlot } from "../certificates/originals.ts";
 import { type Facts, type KubeconfigEntry, namedAuthority } from "../facts.ts";
 import { fatalCodes } from "../fatal-codes.ts";
-import {
-  findMissingName,
-  isConnectionFinding,
-  lacksClientAuth,
-  reachesApiServer,
-  lacksTls,
-} from "./connection.ts";
+import { findMissingName, isConnectionFinding, lacksClientAuth, reachesApiServer } from "./connection.ts";
 import { isSignedByCluster, listClusterCas, listTrustedCas, relateToCluster } from "./relation.ts";
 import { findUserName } from "./user-credential.ts";
 import { getSubjectId } from "./user-kubeconfigs.ts";
@@ -97,7 +91,7 @@ function isVerified(facts: Facts, entry: KubeconfigEntry): boolean {
   const stored = facts.slots.get(entry.slot ?? "");
   if (stored === undefined || (entry.key ?? stored.key).state !== "present") return false;
   if (!isSignedByCluster(facts, stored) || lacksClientAuth(stored) || !entry.hasCurrentContext) return false;
-  if (entry.conflict !== undefined || entry.isIndirect || lacksTls(entry)) return false;
+  if (entry.conflict !== undefined || entry.isIndirect) return false;
   if (!reachesApiServer(facts, entry) || findMissingName(facts, entry) !== null) return false;
   return listTrustedCas(entry).some(
     (one) =>

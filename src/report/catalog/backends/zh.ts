@@ -97,7 +97,7 @@ export const backendsWords: Translation<typeof englishWords> = {
       },
     },
     "backend-call-failed": {
-      meaning: "对聚合 API 或转换 Webhook 的请求失败，但未发现证书问题。",
+      meaning: "对聚合 API 或 Webhook 的请求失败，但未发现证书问题。",
       message: ({ params: p }) =>
         [
           `经 API 服务器发出的请求失败（${p.reason}）`,
