@@ -15,6 +15,8 @@ const seedCount = 130;
 
 /** Combinations that have shown a fault in the product, and that are too rare for the seeds to cover. */
 const formerViolations = [
+  "kubeadm-two-workers: cluster-external-ca@ca, key-does-not-match@m1/etcd-probe, link-dangling@m1/kubelet, unlisted-expired@m1/developer",
+  "kubespray-ha: cluster-external-ca@ca, link-dangling@w1/kubelet",
   "kubeasz-ha: cluster-expired@node, copied-from-first-node@m2/kubelet-server, ca-missing@w1/ca, unlisted-truncated@m2/calico",
   "kubespray-ha: cluster-ca-expiring@ca, address-not-in-sans@m2/apiserver, ca-in-place-of-leaf@m3/etcd-server, anchor-not-renewed@m1/etcd-ca",
   "tos: certificate-empty@etcd-server",

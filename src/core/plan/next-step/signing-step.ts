@@ -50,6 +50,8 @@ export function externalAuthorities(findings: readonly AnyFinding[]): readonly s
 
 function needsNewCertificate(finding: AnyFinding): boolean {
   const { code, params, severity } = finding;
+  // A CSR needs the old certificate as its template, so the link has to be repaired first.
+  if (code === "link-dangling") return false;
   return (
     isFixedByRenewal(finding) ||
     severity === "critical" ||
