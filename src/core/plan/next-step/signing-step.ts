@@ -38,7 +38,7 @@ function isSelectedByDefault(finding: AnyFinding): boolean {
 /** Returns the CAs without a key whose certificates need to be replaced. */
 export function externalAuthorities(findings: readonly AnyFinding[]): readonly string[] {
   const obstacles = findings
-    .filter(isFixedByRenewal)
+    .filter((one) => isFixedByRenewal(one) && !one.refusals?.some(({ code }) => code === "identity-unproven"))
     .flatMap(({ params }) => ("obstacle" in params ? (params.obstacle ?? []) : []));
   // Only findings about expiry and missing files have an obstacle. For other defects, the planner's refusal names the CA.
   const refusals = findings.filter(needsNewCertificate).flatMap((finding) => finding.refusals ?? []);

@@ -6,9 +6,10 @@ import type { AnyFinding } from "../../model/checks/finding.ts";
 import { type Renewal, type NodeFile } from "../../model/checks/next-step.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
 import { defaultValiditySeconds, type Plan, type RenewRequest } from "../../model/plan/plan.ts";
-import { refusedNames } from "../../model/plan/refusal.ts";
+import { refusedNames, type Refusal } from "../../model/plan/refusal.ts";
 import type { ClusterPlanInput } from "../common/arrange.ts";
 import { buildPlan } from "../renew/build.ts";
+import { refuseUnprovenCsr, type WorkerScope } from "../renew/worker-identities.ts";
 
 /** The planner's input from a cluster file: the workers and the unreachable nodes. */
 export type ClusterScope = Pick<ClusterPlanInput, "unreachable" | "workers">;
@@ -35,15 +36,33 @@ export function trialPlanner(facts: Facts, cluster: ClusterScope | null): Planne
       acceptOutage: true,
       skipsUnreachable,
     };
+    const [planned, request] = [withoutFiles(adoptNamed(facts, renewal.slots), removed), toRequest(renewal)];
     const plan = attempt(() =>
-      buildPlan(withoutFiles(adoptNamed(facts, renewal.slots), removed), toRequest(renewal), {
+      buildPlan(planned, request, {
         toolVersion: "",
         root: "/",
         ...(clusterInput && { clusterInput }),
       }),
     );
-    return isAppError(plan) ? null : plan;
+    if (isAppError(plan)) return null;
+    const scope = { request, workers: cluster?.workers ?? [] };
+    return {
+      ...plan,
+      refusals: plan.refusals.flatMap((refusal) => withCsrRefusals(refusal, planned, scope)),
+    };
   };
+}
+
+/** A missing CA key leads to the advice to write CSRs. Replaces that refusal for the certificates whose CSR would be refused too. */
+function withCsrRefusals(refusal: Refusal, facts: Facts, scope: WorkerScope): readonly Refusal[] {
+  if (refusal.code !== "externally-managed") return [refusal];
+  const unproven = refusal.slots.flatMap((id) => {
+    const slot = facts.slots.get(id);
+    return slot?.certificate.state === "present" ? refuseUnprovenCsr(facts, slot, scope) : [];
+  });
+  if (unproven.length === 0) return [refusal];
+  const slots = refusal.slots.filter((id) => !unproven.flatMap(refusedNames).includes(id));
+  return slots.length === 0 ? unproven : [{ ...refusal, slots }, ...unproven];
 }
 
 function withoutFiles(facts: Facts, removed: readonly NodeFile[]): Facts {
