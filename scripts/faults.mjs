@@ -214,7 +214,7 @@ export const faults = {
     file: "src/daemon/policy/revocation.ts",
     correct: "revoked.size === 0 ?",
     faulty: "revoked.size >= 0 ?",
-    test: "test/daemon/model.test.ts",
+    test: "test/daemon/authorization.test.ts",
   },
   "dashboard-starts-now": {
     harm: "A plan that is approved for a maintenance window starts immediately",
