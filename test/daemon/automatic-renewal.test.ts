@@ -54,7 +54,8 @@ it("does not count a run as failed that was resumed from the command line", asyn
   const runs = () => service.runs("en").filter(({ cluster }) => cluster === "ci-runners");
   await clock.jump(45 * dayMs);
   for (let year = 1; year <= maxFailures; year += 1) {
-    await clock.pass(1000);
+    // A run that is stopped before its files are staged would be cancelled.
+    await clock.pass(2500);
     const [run] = runs();
     expect(runs()).toHaveLength(year);
     await service.stopRun(run?.id ?? "", wei);

@@ -132,7 +132,8 @@ describe("routing", () => {
     const { service } = fleet.daemon;
     const user = { user: "wang", role: "admin" } as const;
     await service.approve(service.plans("en")[0]!.id, { start: "now", ticket: "", allowed: false }, user);
-    await fleet.pass(300);
+    // A run that is stopped before its files are staged would be cancelled.
+    await fleet.pass(7000);
     await service.stopRun(service.runs("en")[0]!.id, user);
     await fleet.pass(minuteMs);
     expect(hook.accepted.flatMap(({ alerts }) => alerts)).toContainEqual(
