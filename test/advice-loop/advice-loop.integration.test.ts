@@ -15,6 +15,7 @@ const seedCount = 130;
 
 /** Combinations that have shown a fault in the product, and that are too rare for the seeds to cover. */
 const formerViolations = [
+  "kubeasz-ha: cluster-external-ca@ca, ca-truncated@m1/ca, ca-renamed@m2/ca, unlisted-truncated@m2/calico",
   "kubeasz-ha: cluster-external-ca@ca, rebuilt@w1/node, ca-of-other-cluster@w1/ca, unlisted-truncated@m1/calico",
   "kubeadm-two-workers: cluster-external-ca@ca, key-does-not-match@m1/etcd-probe, link-dangling@m1/kubelet, unlisted-expired@m1/developer",
   "kubespray-ha: cluster-external-ca@ca, link-dangling@w1/kubelet",

@@ -96,7 +96,10 @@ function blockingStep(findings: readonly AnyFinding[]): NextStep | null {
 function renamedAuthorityStep(findings: readonly AnyFinding[]): NextStep | null {
   const differs = (ca: string): boolean =>
     findings.some(({ code, name }) => code === "authority-differs-between-nodes" && name === ca);
-  return resolve(findings.find(({ code, name }) => code === "authority-renamed" && !differs(name)));
+  const renamed = findings.filter(({ code }) => code === "authority-renamed");
+  // One file can serve as several CAs, and its repair restores all of them.
+  const repaired = new Set(renamed.flatMap(({ name, address }) => (differs(name) ? address.path : [])));
+  return resolve(renamed.find(({ address }) => !repaired.has(address.path)));
 }
 
 /**
