@@ -56,7 +56,9 @@ describe("three replicas", needs("postgres"), () => {
       expect(await listRuns(replica, "approved")).toHaveLength(1);
     }
     const history = await readHistory(third, "approved");
-    expect(history).toEqual([...new Set(history)]);
+    const events = history.filter((text) => !text.includes("tried to approve a plan"));
+    expect(history.length - events.length, "refused approvals").toBe(2);
+    expect(events).toEqual([...new Set(events)]);
   });
 
   it("all refuse a plan that one has rejected", async () => {
