@@ -8,7 +8,7 @@ import { mergeFacts } from "../../src/core/checks/merge-facts.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
 import { isSignedBy } from "../../src/core/pki/verify.ts";
-import { listRestartSteps } from "../../src/core/plan/common/steps.ts";
+import { allSteps, listRestartSteps } from "../../src/core/plan/common/steps.ts";
 import { buildPlan } from "../../src/core/plan/renew/build.ts";
 import { openFileStore } from "../../src/drivers/files/store.ts";
 import { keyPem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
@@ -27,6 +27,7 @@ import {
   clusterWith,
   expired,
   expiredClient,
+  kubeconfigFor,
   planBy,
   put,
   putPair,
@@ -150,6 +151,33 @@ describe("a worker's expired etcd client that cannot be renewed as usual", () =>
     expect(listRestartSteps(plan)).toEqual([]);
     expect(plan.notices).toContainEqual({ code: "unit-failed", node: "w1", unit: flannel.unit });
   });
+
+  it.each([false, true])(
+    "waits for its node only if the kubelet can start (damaged: %s)",
+    async (isDamaged) => {
+      const { master: controlPlaneNode, worker } = await setUp(flannel);
+      if (isDamaged)
+        put(
+          worker,
+          "etc/kubernetes/kubelet.conf",
+          kubeconfigFor(
+            controlPlaneNode,
+            await expiredClient(await makeAuthority("kubernetes", "ECDSA-P256", expired)),
+          ),
+        );
+      const [m1, w1] = [
+        await fakeLiveScan(controlPlaneNode, today, "m1"),
+        await fakeLiveScan(worker, today, "w1"),
+      ];
+      const clusterInput = { ...many, live: [m1.live, w1.live], workers: ["w1"] };
+      const plan = buildPlan(mergeFacts("prod", [m1.facts, w1.facts]), renewRequest, {
+        ...frame,
+        clusterInput,
+      });
+      expect(listRestartSteps(plan).map(({ consumer }) => consumer)).toEqual([flannel.unit]);
+      expect(allSteps(plan).some(({ id }) => id === "w1/ready")).toBe(!isDamaged);
+    },
+  );
 
   it("has the directories of its certificate and its key named in one error", async () => {
     const { facts } = await readNodes();

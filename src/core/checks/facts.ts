@@ -104,7 +104,7 @@ export interface SlotFacts {
   readonly slot: CertificateSlot;
   readonly certificate: Stored<CertificateFacts>;
   readonly key: Stored<KeyFacts>;
-  /** The reason why the slot's files cannot be replaced. Set only during planning; see app/operations/renew/unwritable-leaves.ts. */
+  /** The reason why the slot's files cannot be replaced. Set only during planning; see app/operations/renew/plan.ts. */
   readonly unwritable?: Reason;
   /** The CA certificates that the slot's kubeconfig embeds for the user's cluster, or null if there are none. */
   readonly trusted: readonly Certificate[] | null;

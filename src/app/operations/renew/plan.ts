@@ -1,13 +1,17 @@
 // Plans a renewal, or the installation of externally signed certificates, from a snapshot.
 import type { Facts, SlotFacts } from "../../../core/checks/facts.ts";
+import { formatAddress } from "../../../core/model/address.ts";
 import { listUnknowns } from "../../../core/model/cluster/live.ts";
 import type { BatchSize, MinReady } from "../../../core/model/cluster/readiness.ts";
+import { distinct } from "../../../core/model/distinct.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, codedError, isAppError } from "../../../core/model/errors.ts";
+import { isIssued } from "../../../core/model/pki/inventory.ts";
+import { findKubeconfigFile, isInUserHome } from "../../../core/model/pki/kubeconfig-file.ts";
 import type { Plan, RenewRequest } from "../../../core/model/plan/plan.ts";
 import { hasReason } from "../../../core/model/reason.ts";
 import type { ClusterPlanInput } from "../../../core/plan/common/arrange.ts";
-import { isNamed } from "../../../core/plan/common/named.ts";
+import { isLimitedToNames, isNamed } from "../../../core/plan/common/named.ts";
 import { refuseUnreachableNode } from "../../../core/plan/common/plan-nodes.ts";
 import { hasChanges } from "../../../core/plan/common/steps.ts";
 import {
@@ -205,9 +209,9 @@ export function buildFrame(snapshot: Snapshot, asked: PlanChoices): PlanFrame {
 }
 
 /**
- * Builds a plan that omits certificates that are not listed in the profile and whose files cannot be written. `onLeftOut`
- * receives one error per affected node. If the operator named such a certificate, or nothing else needs renewal, the certificate
- * stays in the plan, and applying the plan fails before the first write.
+ * Builds a plan that omits unlisted certificates and users' kubeconfigs whose files cannot be written. `onLeftOut` receives one error
+ * per affected node. If the operator named such a certificate, or nothing else needs renewal, the certificate stays in the plan,
+ * and applying the plan fails before the first write.
  */
 export async function planWithoutUnwritable(
   facts: Facts,
@@ -219,7 +223,8 @@ export async function planWithoutUnwritable(
   const unlisted = plan.decisions
     .flatMap(({ slot, action }) => (action === "renew" ? (facts.slots.get(slot) ?? []) : []))
     .filter(({ slot }) => slot.isAdopted === true && !isNamed(slot, plan.request));
-  const failures = (await Promise.all(unlisted.map((slot) => findUnwritable(slot, stores)))).flat();
+  const optional = distinct([...unlisted, ...listWrittenInHomes(facts, plan)]);
+  const failures = (await Promise.all(optional.map((slot) => findUnwritable(slot, stores)))).flat();
   if (failures.length === 0) return plan;
   const slots = new Map(facts.slots);
   for (const { slot, error } of failures.toReversed())
@@ -230,6 +235,21 @@ export async function planWithoutUnwritable(
   return rest;
 }
 
+/** Returns the users' kubeconfigs that get a copy of a certificate or a CA. A request by name must update all of its copies. */
+function listWrittenInHomes({ slots }: Facts, { guards, request }: Plan): readonly SlotFacts[] {
+  if (isLimitedToNames(request)) return [];
+  const written = new Set(guards.flatMap(({ use, address }) => (use === "written" ? address : [])));
+  return [...slots.values()].filter((one) => {
+    const address = findKubeconfigFile(one.slot);
+    return (
+      !isIssued(one.slot) &&
+      address !== null &&
+      isInUserHome(address.path) &&
+      written.has(formatAddress(address))
+    );
+  });
+}
+
 interface Unwritable extends PreflightFailure {
   readonly slot: SlotFacts;
   readonly error: AppError<"store-write-failed">;
@@ -237,7 +257,12 @@ interface Unwritable extends PreflightFailure {
 
 async function findUnwritable(slot: SlotFacts, stores: Stores): Promise<readonly Unwritable[]> {
   const { holder, node } = slot.slot;
+  const { cluster } = slot;
   const files = holder.form === "kubeconfig" ? [holder.file] : [holder.certificate, holder.key ?? []].flat();
-  const errors = await Promise.all(files.map(async (file) => stores.get(node)?.preflight(file)));
+  const errors = await Promise.all(
+    [...files, ...(cluster?.isEmbedded ? [cluster.object.address] : [])].map(async (file) =>
+      stores.get(node)?.preflight(file),
+    ),
+  );
   return errors.flatMap((error) => (isAppError(error, "store-write-failed") ? [{ slot, node, error }] : []));
 }

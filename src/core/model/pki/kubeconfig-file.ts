@@ -16,6 +16,11 @@ export function isInHome(name: string): boolean {
   return /(?:^|\/)\.kube\//.test(name);
 }
 
+/** Checks whether a path is in the `.kube` directory of a user other than root. */
+export function isInUserHome(path: string): boolean {
+  return isInHome(path) && !path.startsWith("/root/");
+}
+
 /** Checks whether a path is the file that kubectl reads by default. */
 export function isDefaultKubeconfig(path: string): boolean {
   return /^\/(?:root|home\/[^/]+)\/\.kube\/config$/.test(path);

@@ -93,7 +93,7 @@ function placesOf(facts: Facts): readonly CertificateFile[] {
   const { authorities, slots } = facts;
   return [
     ...[...authorities.values()].flatMap(filesOfAuthority),
-    ...[...slots.values()].flatMap(filesOfSlot),
+    ...[...slots.values()].filter(({ unwritable }) => unwritable === undefined).flatMap(filesOfSlot),
     ...listWritableCopies(facts).map(({ object, codec, bundles }) => ({
       object,
       codec,

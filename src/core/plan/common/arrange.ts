@@ -417,8 +417,13 @@ export function buildWorkerPhases(
   const stepsOf = (node: NodeName): readonly Step[] => {
     const { restartSteps = [], proof = [] } = live.get(node) ?? {};
     const work = [...(swaps.get(node) ?? []), ...(proofs.get(node) ?? []), ...restartSteps, ...proof];
-    // A kubelet whose certificate stays expired cannot report its node's status.
-    const isLeftDown = restartSteps.some((step) => step.consumer === "kubelet" && isUnverified(step));
+    // A kubelet whose certificate stays expired or damaged cannot report its node's status.
+    const kubelet = restartSteps.find(({ consumer }) => consumer === "kubelet");
+    const isLeftDown = kubelet
+      ? isUnverified(kubelet)
+      : proof.some(({ health }) =>
+          health.some(({ consumer, check }) => consumer === "kubelet" && check.form === "none"),
+        );
     const reports = restartSteps.length > 0 && !isLeftDown && apis.length > 0;
     return reports ? [...work, nodeReady(node, { apis, without: [] })] : work;
   };

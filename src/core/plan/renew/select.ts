@@ -35,7 +35,7 @@ import { describeCertificateDamage } from "./damage.ts";
 import { withoutLinkedLeaves } from "./linked-leaves.ts";
 import { extendToSharedSlots } from "./shared-leaves.ts";
 import { slotStorageKey, skipUnsignable } from "./skip-unsignable.ts";
-import { findTemplateDefect, findReissueObstacle } from "./template-obstacles.ts";
+import { describeUnwritable, findTemplateDefect, findReissueObstacle } from "./template-obstacles.ts";
 import { withoutUnprovenIdentities } from "./worker-identities.ts";
 
 /**
@@ -332,6 +332,8 @@ export function decideCopy(facts: Facts, copy: SlotFacts, { renewed, request }: 
   if (copy.certificate.state === "missing") return keep({ code: "no-certificate" });
   if (copy.certificate.state !== "present")
     return keep({ code: "unreadable", reason: copy.certificate.reason });
+  const unwritable = describeUnwritable(copy);
+  if (unwritable !== null) return keep({ code: "not-usable", reason: unwritable });
   const original = findOriginalSlot(facts, copy);
   if (!original) {
     const missing = recreatedOriginal(facts, copy)?.id;

@@ -30,7 +30,7 @@ export function findReissueObstacle(
   slot: SlotFacts,
   { keyAlgorithm }: RenewRequest,
 ): Reason | null {
-  if (slot.unwritable !== undefined) return makeReason("files-not-replaceable", { cause: slot.unwritable });
+  if (slot.unwritable !== undefined) return describeUnwritable(slot);
   if (slot.certificate.state !== "present") return null;
   const { leaf } = slot.certificate.value;
   const { correction } = findCorrections(facts, slot, leaf);
@@ -38,6 +38,10 @@ export function findReissueObstacle(
     return makeReason("extension-repeated");
   const spec = attempt(() => readKeySpec(leaf.spkiDer));
   return isAppError(spec) && keyAlgorithm === null ? makeReason("key-algorithm-unsupported") : null;
+}
+
+export function describeUnwritable({ unwritable }: SlotFacts): Reason | null {
+  return unwritable === undefined ? null : makeReason("files-not-replaceable", { cause: unwritable });
 }
 
 /** Returns the reason why the slot's private key cannot be read or safely replaced, or null. */

@@ -1,0 +1,56 @@
+// Over SSH, a user's home directory cannot be written. The kubeconfigs there must not stop a renewal.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { planWithoutUnwritable } from "../../src/app/operations/renew/plan.ts";
+import { preflightFiles } from "../../src/app/operations/run/file-preflight.ts";
+import { AppError } from "../../src/core/model/errors.ts";
+import type { RenewRequest } from "../../src/core/model/plan/plan.ts";
+import { foreignText } from "../../src/core/model/reason.ts";
+import { buildPlan } from "../../src/core/plan/renew/build.ts";
+import { findSkippedCertificates } from "../../src/core/plan/renew/skipped-certificates.ts";
+import { openFileStore } from "../../src/drivers/files/store.ts";
+import { authorityIn, controlPlane, day, today } from "../support/control-plane.ts";
+import { fakeLiveScan } from "../support/live-facts.ts";
+import { renewRequest } from "../support/renew-request.ts";
+import { expiredClient, kubeconfigFor, put } from "../support/unlisted-leaves.ts";
+
+const unsafeDirectories = [{ path: "/home/ops", uid: "1000", mode: "750" }];
+
+async function planWithHomes(request: Partial<RenewRequest>) {
+  const root = await controlPlane();
+  put(root, "home/ops/.kube/config", readFileSync(join(root, "etc/kubernetes/admin.conf")));
+  const own = await expiredClient(authorityIn(root, "ca"), { notAfter: today + 300 * day });
+  put(root, "home/dev/.kube/config", kubeconfigFor(root, own));
+  const { facts } = await fakeLiveScan(root, today, "m1");
+  const store = openFileStore({ root, node: "m1", allowLinksTo: [] });
+  const params = { operation: "open-directory", cause: foreignText("x"), unsafeDirectories };
+  const preflight = async ({ path }: { readonly path: string }) =>
+    path.startsWith("/home/") ? new AppError("store-write-failed", { ...params, address: path }) : null;
+  const stores = new Map([["m1", { ...store, preflight }]]);
+  const errors: AppError[] = [];
+  const plan = await planWithoutUnwritable(
+    facts,
+    stores,
+    (from) => buildPlan(from, { ...renewRequest, ...request }, { toolVersion: "0", root: "/" }),
+    (found) => errors.push(...found),
+  );
+  store.close();
+  return { plan, stores, errors };
+}
+
+it.each([
+  [{ all: true }, ["m1/home/ops/.kube/config"]],
+  [{ all: true, authorities: ["ca"] }, ["m1/home/dev/.kube/config", "m1/home/ops/.kube/config"]],
+])("skips and reports the kubeconfigs in users' homes for %j", async (request, skipped) => {
+  const { plan, stores, errors } = await planWithHomes(request);
+  await expect(preflightFiles(plan, stores)).resolves.toBeUndefined();
+  expect(plan.decisions).toContainEqual(expect.objectContaining({ slot: "m1/admin.conf", action: "renew" }));
+  expect(findSkippedCertificates(plan).map(({ decision }) => decision.slot)).toEqual(skipped);
+  expect(errors).toMatchObject([{ params: { unsafeDirectories } }]);
+});
+
+it("stops before the first write if the original of such a copy was named", async () => {
+  const { plan, stores } = await planWithHomes({ names: ["admin.conf"] });
+  await expect(preflightFiles(plan, stores)).rejects.toMatchObject({ params: { unsafeDirectories } });
+});
