@@ -4,6 +4,7 @@ import { readFileSync, realpathSync, rmSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { parseMountinfo } from "../core/formats/mountinfo.ts";
 import { AppError } from "../core/model/errors.ts";
 import { makeReason } from "../core/model/reason.ts";
 import { type Lab, type LabNetwork, labFile, hostRootDirectory } from "./lab-file.ts";
@@ -60,17 +61,11 @@ async function removeLink(link: string): Promise<void> {
  */
 function refuseMounts(directory: string): void {
   const real = realpathSync(directory);
-  const below = readFileSync("/proc/self/mountinfo", "utf8")
-    .split("\n")
-    .map((line) => unescaped(line.split(" ")[4] ?? ""))
+  const below = parseMountinfo(readFileSync("/proc/self/mountinfo", "utf8"))
+    .map(({ point }) => point)
     .find((path) => path.startsWith(`${real}/`));
   if (below !== undefined) {
     const reason = makeReason("contains-mount", { path: below });
     throw new AppError("input-unreadable", { path: directory, reason });
   }
-}
-
-/** Decodes the octal escapes for white space and backslashes in a path from /proc/PID/mountinfo. */
-function unescaped(path: string): string {
-  return path.replaceAll(/\\([0-7]{3})/g, (_, digits: string) => String.fromCharCode(parseInt(digits, 8)));
 }

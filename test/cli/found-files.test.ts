@@ -1,5 +1,5 @@
 // The search accounts for the cluster's files that no profile lists and no process names (ADR 0047).
-import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { certificatePem, makeAuthority } from "../../src/lab/lab-issuer.ts";
@@ -121,6 +121,59 @@ describe("a certificate that a cluster CA signed", () => {
       { severity: "warning", params: { kind: "intermediate" } },
       { severity: "warning", params: { kind: "of-intermediate" } },
       { severity: "info", params: { path: "/etc/kubernetes/pki/a.p12", limit: "keystore" } },
+    ]);
+  });
+
+  it.each([
+    ["etc/ssl/certs/registry.crt", "etc/ssl/private/registry.key"],
+    ["etc/pki/tls/certs/metrics.pem", "etc/pki/tls/private/metrics-key.pem"],
+  ] as const)("is renewed at %s with its key in a directory named private", async (path, key) => {
+    const root = await controlPlane();
+    putPair(root, [path, key], await expiredClient(authorityIn(root, "etcd/ca")));
+    const before = read(root, key);
+    expect((await cli("--root", root)).out).toContain(`Next: perennial renew m1/${path} --root`);
+    expect(await cli("renew", path, "--root", root, "--yes")).toMatchObject({ code: 0 });
+    expect([read(root, key) === before, await listProblems(root)]).toEqual([false, []]);
+  });
+
+  it("is renewed if a unit's configuration directory names it", async () => {
+    const root = await controlPlane();
+    const pair = ["var/lib/telegraf/c.crt", "var/lib/telegraf/c.key"] as const;
+    putPair(root, pair, await expiredClient(authorityIn(root, "etcd/ca")));
+    put(root, "etc/telegraf/telegraf.d/etcd.conf", `tls_cert = "/${pair[0]}"\n`);
+    const start = "/usr/bin/telegraf -config-directory /etc/telegraf/telegraf.d";
+    put(root, "etc/systemd/system/telegraf.service", `[Service]\nExecStart=${start}\n`);
+    expect(changesOf(await planBy("--root", root))).toEqual({ [`m1/${pair[0]}`]: "renew" });
+  });
+
+  it("is renewed if a pod mounts it with subPath", async () => {
+    const root = await controlPlane();
+    const source = "/var/lib/kubelet/pods/0f8fad5b-d9cb-469f-a165-70867728950e/volume-subpaths/data/agent/0";
+    put(root, "data/agent/kubeconfig", kubeconfigFor(root, await expiredClient(authorityIn(root, "ca"))));
+    addAgentContainer(root, { namespace: "ops", pod: "agent", source });
+    put(
+      root,
+      "proc/1/mountinfo",
+      `2 1 8:2 / /data rw - ext4 x rw\n3 1 8:2 /agent ${source} rw - ext4 x rw\n`,
+    );
+    expect(changesOf(await planBy("--root", root))).toEqual({ "m1/data/agent/kubeconfig": "renew" });
+  });
+
+  it("is reported if it follows its CA in a file", async () => {
+    const root = await controlPlane();
+    const leaf = certificatePem(await expiredClient(authorityIn(root, "ca")));
+    put(root, "etc/envoy/chain.pem", Buffer.concat([readFileSync(pki(root, "ca.crt")), leaf]));
+    expect(await listProblems(root)).toEqual(["found-certificate-due etc/envoy/chain.pem"]);
+  });
+
+  it("stays in the next step if keys are also readable by other users", async () => {
+    const root = await controlPlane();
+    chmodSync(pki(root, "apiserver.key"), 0o644);
+    put(root, "etc/users/alice.crt", certificatePem(await expiredClient(authorityIn(root, "ca"))));
+    const { out } = await cli("check", "--root", root, "-o", "json");
+    expect(JSON.parse(out).nextStep.actions).toMatchObject([
+      { command: expect.stringMatching(/^chmod 0600 /) },
+      { code: "reissue-without-key", params: { path: join(root, "etc/users/alice.crt") } },
     ]);
   });
 

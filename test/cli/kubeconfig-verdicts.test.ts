@@ -21,6 +21,7 @@ import {
 import { treeOf } from "../support/owned-node.ts";
 import { makeUnitsMaster } from "../support/systemd-control-plane.ts";
 import { typeAdvice } from "../support/type-advice.ts";
+import { expiredClient, kubeconfigFor, workerOf } from "../support/unlisted-leaves.ts";
 
 const ofRoot = "/root/.kube/config";
 const ofDev = "/home/dev/.kube/config";
@@ -55,6 +56,40 @@ async function agreedStep(root: string): Promise<readonly ShownAction[]> {
     );
   return nextStep.actions;
 }
+
+it.each([
+  ["is truncated", (text: string) => text.slice(0, text.indexOf("certificate-authority-data") + 69)],
+  ["has another key", (text: string, key: string) => text.replace(/client-key-data: .*/, key)],
+])("blames only the owner if a user's kubeconfig %s", async (_, damage) => {
+  const root = await createNode();
+  const [key = ""] = /client-key-data: .*/.exec(read(root, "/etc/kubernetes/scheduler.conf")) ?? [];
+  put(
+    root,
+    ofDev,
+    damage(
+      kubeconfigFor(
+        root,
+        await expiredClient(authorityIn(root, "ca"), { ...dev, notAfter: today + 300 * day }),
+      ),
+      key,
+    ),
+  );
+  expect(await verdictOf(root, ofDev)).toMatchObject({ verdict: "fails" });
+  expect((await query("check", "--root", root)).nextStep.actions.at(-1)).toMatchObject({
+    code: "issue-user-kubeconfig",
+  });
+  const { out } = await runCli(["--root", root]);
+  expect(out).toContain("commands fail for the user of the affected kubeconfig");
+  expect(out).not.toMatch(/administrators are locked out|Recovery: renew/);
+});
+
+it("prints a worker's next step in diagnose too", async () => {
+  const root = await createNode();
+  const worker = await workerOf(root);
+  const node = { commonName: "system:node:w1", organizations: ["system:nodes"] };
+  put(worker, kubeletConf, kubeconfigFor(root, await expiredClient(authorityIn(root, "ca"), node)));
+  expect(await agreedStep(worker)).toMatchObject([{}, { command: "perennial renew -f cluster.yaml" }]);
+});
 
 it("reports the user of each kubeconfig, and cannot judge a token", async () => {
   const root = await createNode();

@@ -18,6 +18,7 @@ import {
 } from "./facts.ts";
 import { isRenewedOnlyByName, withPersonalUser } from "./kubeconfigs/user-credential.ts";
 import { chooseProcedures } from "./owner-procedures.ts";
+import { addressOf } from "./readable-slot.ts";
 import { isForbidden } from "./unreadable.ts";
 
 /**
@@ -44,6 +45,7 @@ function obstacleOf(facts: Facts, slot: SlotFacts): Obstacle | null {
     return {
       code: "observed",
       ...(source === undefined || field === undefined ? {} : { by: { source, field } }),
+      ...(slot.slot.foundKey !== undefined && { keyless: addressOf(slot).path }),
       ...(needsControlPlane(facts, slot) ? { needsControlPlane: true } : {}),
     };
   }

@@ -1,6 +1,7 @@
 // Finds paths in the command line and the configuration files of a program whose syntax is unknown.
 
-const configurationOption = /^(?:-[cCf]|--?(?:[\w.-]+[.-])?(?:conf|cfg|config)(?:[.-]?(?:file|path))?)$/;
+const configurationOption =
+  /^(?:-[cCf]|--?(?:[\w.-]+[.-])?(?:conf|cfg|config)(?:[.-]?(?:file|path|dir|directory))?)$/;
 const configurationEnding = /\.(?:conf|cfg|ya?ml|toml|ini|json)$/;
 const credentialEnding = /\.(?:pem|crt|cer|cert|key)$/;
 const credentialWord = /cert|crt|key|ssl|tls|kube_?config/i;
@@ -23,11 +24,13 @@ export function configurationPaths(words: readonly string[]): readonly string[] 
 }
 
 /**
- * Returns the arguments that both follow a configuration option and have a configuration file extension. A file that is only
- * opened, as in `vi FILE`, does not match.
+ * Returns the arguments that follow a configuration option, and end in a configuration file extension or in `.d`. A file that is
+ * only opened, as in `vi FILE`, does not match.
  */
 export function configurationOptions(words: readonly string[]): readonly string[] {
-  return optionValues(words, configurationOption).filter((value) => configurationEnding.test(value));
+  return optionValues(words, configurationOption).filter(
+    (value) => configurationEnding.test(value) || /\.d\/?$/.test(value),
+  );
 }
 
 /** Returns the values of options that may name a certificate, a key or a kubeconfig, such as `-cert X` or `LISTEN,cert=X`. */

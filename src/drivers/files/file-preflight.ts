@@ -10,6 +10,7 @@ import {
   readlinkSync,
   statfsSync,
 } from "node:fs";
+import { parseMountinfo } from "../../core/formats/mountinfo.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { foreignText } from "../../core/model/reason.ts";
 import { errnoOf } from "../system/errno.ts";
@@ -59,17 +60,8 @@ function refuseImmutable({ object, place }: Target): void {
 function refuseMountPoint({ object, place, content }: Target): void {
   if (content && content.stats.dev !== fstatSync(place.directory).dev) failWith(object, "rename", "EBUSY");
   const path = `${readlinkSync(`/proc/self/fd/${place.directory}`)}/${place.name}`.replace(/^\/\//, "/");
-  if (mountPoints().includes(path)) failWith(object, "rename", "EBUSY");
-}
-
-/** Returns the mount points: field 5 of proc_pid_mountinfo(5), where space, tab, newline and backslash are octal escapes. */
-function mountPoints(): readonly string[] {
-  const lines = readFileSync("/proc/self/mountinfo", "utf8").split("\n");
-  return lines.map((line) =>
-    (line.split(" ")[4] ?? "").replace(/\\([0-7]{3})/g, (_, digits: string) =>
-      String.fromCharCode(Number.parseInt(digits, 8)),
-    ),
-  );
+  const mounts = parseMountinfo(readFileSync("/proc/self/mountinfo", "utf8"));
+  if (mounts.some(({ point }) => point === path)) failWith(object, "rename", "EBUSY");
 }
 
 /** Rejects a file of another user or group, because only root could give that owner to its replacement. */

@@ -8,7 +8,7 @@ import type { Facts, FoundFile } from "../facts.ts";
 import { createFileFindingFactory } from "../finding-factory.ts";
 import { chainsToAnchor } from "./issuer-checks.ts";
 
-type Kind = "calico" | "der" | "intermediate" | "of-intermediate";
+type Kind = "calico" | "bundled" | "der" | "intermediate" | "of-intermediate";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {
@@ -23,12 +23,15 @@ export function isWrittenByCalico(path: string): boolean {
 
 export function checkFoundCertificates(facts: Facts, withinMs: number): readonly AnyFinding[] {
   return (facts.foundFiles ?? []).flatMap((file) => {
-    const [first] = listCertificates(file);
-    if (first === undefined || !expiresWithin(first, facts.at, withinMs)) return [];
-    const kind = classify(facts, file, first);
-    if (kind === null) return [];
-    const params = { path: file.address.path, notAfter: first.notAfter, kind };
-    return createFileFindingFactory(file.address)("found-certificate-due", "warning", params);
+    const due = listCertificates(file).flatMap((certificate, index) => {
+      // A later CA belongs to a chain or a trust bundle, and has a file of its own.
+      if (!expiresWithin(certificate, facts.at, withinMs) || (index > 0 && isAuthority(certificate)))
+        return [];
+      const kind = classify(facts, file, certificate);
+      return kind === null ? [] : { path: file.address.path, notAfter: certificate.notAfter, kind };
+    });
+    const report = createFileFindingFactory(file.address);
+    return due.slice(0, 1).map((params) => report("found-certificate-due", "warning", params));
   });
 }
 
@@ -49,6 +52,7 @@ function classify(
   if (!chainsToAnchor(certificate, foundFiles.flatMap(listCertificates), anchors)) return null;
   if (!chainsToAnchor(certificate, [], anchors)) return "of-intermediate";
   if (file.state === "der") return "der";
+  if (!isAuthority(certificate)) return certificate === listCertificates(file)[0] ? null : "bundled";
   const isCaCopy = anchors.some(({ spkiDer }) => equalBytes(spkiDer, certificate.spkiDer));
-  return isAuthority(certificate) && !isCaCopy ? "intermediate" : null;
+  return isCaCopy ? null : "intermediate";
 }

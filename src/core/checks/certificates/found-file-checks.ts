@@ -19,7 +19,7 @@ import { chainsToAnchor } from "./issuer-checks.ts";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {
-    /** No process is known to use the file. `owner` is the node whose etcd certificate an installer has copied here. */
+    /** No Kubernetes component uses the file. `owner` is the node whose etcd certificate an installer has copied here. */
     "found-file-unusable": {
       readonly path: string;
       readonly fault: "damaged" | "other-issuer" | "expired" | "key";

@@ -1,7 +1,7 @@
 // Infers the role of a certificate file from the processes that refer to it.
 import type { AffectedCertificate } from "../../model/checks/diagnosis.ts";
 import type { NamedFile, ConfiguredProcess } from "../../model/cluster/processes.ts";
-import { isInHome } from "../../model/pki/kubeconfig-file.ts";
+import { isInHome, isInUserHome } from "../../model/pki/kubeconfig-file.ts";
 import {
   isWithheldOnExpiry,
   kubeletServerName,
@@ -50,6 +50,8 @@ export function inferCertificateRoles(
     const stored = facts.slots.get(slot ?? "");
     if (stored !== undefined && isInHome(ownName) && findPersonalUser(facts, stored) !== null)
       return ["user"];
+    // A file that cannot be parsed does not show its user.
+    if (stored === undefined && isInUserHome(path)) return ["user"];
     const name = stored === undefined ? ownName : roleOfSlot(facts, stored);
     const readers = inventory.nodes.flatMap(({ consumers }) =>
       consumers.filter(({ isOther, slots }) => isOther === true && slot !== null && slots.includes(slot)),

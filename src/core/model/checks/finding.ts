@@ -26,6 +26,8 @@ export type Obstacle =
       readonly untraced?: string;
       /** Set with `untraced` for a person's client certificate. */
       readonly user?: string;
+      /** The path of a found certificate that has no usable private key of its own. */
+      readonly keyless?: string;
     }
   /** Another tool renews the certificate. */
   | { readonly code: "owned"; readonly owner: Owner }

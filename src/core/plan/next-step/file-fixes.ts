@@ -1,8 +1,10 @@
 // Selects the findings that a shell command on the affected file resolves, without a renewal. Pure.
+import { isAboutFoundFile } from "../../checks/certificates/found-file-checks.ts";
 import type { Facts } from "../../checks/facts.ts";
 import { isReplaceable, isWrongKubeconfig } from "../../checks/kubeconfigs/user-kubeconfigs.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { NextStep } from "../../model/checks/next-step.ts";
+import { isDueUser } from "./situation.ts";
 
 /** Checks whether the finding stops a component or a renewal, so that its fix must not wait for the renewal. */
 function isBlocking({ code, params, slot }: AnyFinding, facts: Facts): boolean {
@@ -40,6 +42,18 @@ function listOwnFiles(findings: readonly AnyFinding[]): readonly AnyFinding[] {
 export function fixFilesStep(facts: Facts, findings: readonly AnyFinding[]): NextStep | null {
   const fixes = listOwnFiles(findings).filter((one) => isBlocking(one, facts) || canWait(one));
   return fixes.length === 0 ? null : { code: "fix-files", fixes };
+}
+
+/** Adds the advice for a found file to a step that only restricts permissions, because some installers leave all keys readable. */
+export function withHiddenFinding(
+  step: NextStep | null,
+  facts: Facts,
+  findings: readonly AnyFinding[],
+): NextStep | null {
+  const { fixes = [] } = step ?? {};
+  if (step?.code !== "fix-files" || fixes.some(({ code }) => code !== "mode-too-open")) return step;
+  const finding = findings.find((one) => isAboutFoundFile(one, facts)) ?? findings.find(isDueUser);
+  return finding === undefined ? step : { code: "resolve-finding", finding, fixes };
 }
 
 /**

@@ -11,7 +11,7 @@ import type { NextStep } from "../../model/checks/next-step.ts";
 import { hasReason } from "../../model/reason.ts";
 import { cleanUpStep, withCleanUp } from "./clean-up-step.ts";
 import { repairBeforeResume, restoreSigningKeys } from "./damage-steps.ts";
-import { withBlockingFixes } from "./file-fixes.ts";
+import { withBlockingFixes, withHiddenFinding } from "./file-fixes.ts";
 import { inClusterStep, mayUseOldKey, rotationStep } from "./in-cluster-step.ts";
 import { moveStep } from "./move-step.ts";
 import { recoveryStep } from "./recovery-step.ts";
@@ -57,7 +57,7 @@ export function nextStep(situation: Situation): NextStep {
 /** Returns a step that must not delay a renewal. An open rotation can pause for weeks, but may replace a lost key. */
 function deferredStep(facts: Facts | null, findings: readonly AnyFinding[]): NextStep | null {
   return (
-    (facts && cleanUpStep(facts, findings)) ??
+    (facts && withHiddenFinding(cleanUpStep(facts, findings), facts, findings)) ??
     resolve(findings.find(({ code }) => code === "rotation-open" || code === "old-authority-trusted")) ??
     resolve(findings.find(({ code }) => code === "certificate-of-other-node")) ??
     restoreSigningKeys(findings) ??

@@ -5,7 +5,7 @@ import type { Facts } from "../../checks/facts.ts";
 import { isFixedByRenewal, getObstacleCode } from "../../checks/fixed-by-renewal.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { NextStep } from "../../model/checks/next-step.ts";
-import { fixFilesStep } from "./file-fixes.ts";
+import { fixFilesStep, withHiddenFinding } from "./file-fixes.ts";
 import { externalAuthorities } from "./signing-step.ts";
 import { isDueAuthority, listFutureDates, resolve, untracedSlot } from "./situation.ts";
 
@@ -30,7 +30,7 @@ export function workerStep(facts: Facts, findings: readonly AnyFinding[]): NextS
   return (
     resolve(findings.find(({ severity }) => severity === "critical")) ??
     resolve(findings.find((finding) => untracedSlot(finding) !== null)) ??
-    fixFilesStep(facts, findings) ??
+    withHiddenFinding(fixFilesStep(facts, findings), facts, findings) ??
     resolve(findings.find((finding) => isAboutFoundFile(finding, facts))) ?? {
       code: "use-control-plane",
       isDue: false,

@@ -14,7 +14,7 @@ import { commonName, parseName } from "../../../core/pki/names.ts";
 import { isAuthority, isSignedBy } from "../../../core/pki/verify.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 import { readCertificateFile } from "./find-issuer.ts";
-import { findKey } from "./pem-copies.ts";
+import { findKey, listUsualKeyPaths } from "./pem-copies.ts";
 
 export interface AdoptionContext {
   readonly view: NodeView;
@@ -140,14 +140,10 @@ export async function readCertificates(view: NodeView, holder: Holder): Promise<
   return certificate?.form === "embedded" ? certificatesIn(certificate.pem) : [];
 }
 
-/**
- * If no flag specifies the private key, searches for a matching key in the certificate file, and under the file names that openssl
- * guides and cfssl use.
- */
+/** If no flag specifies the private key, searches for a matching key in the certificate file and at the usual paths. */
 async function withKey(view: NodeView, holder: Holder, leaf: Certificate): Promise<Holder | null> {
   if (holder.form === "kubeconfig" || holder.key !== null) return holder;
   const { path } = holder.certificate;
-  const stem = path.replace(/\.(?:crt|cer|pem)$/, "");
-  const key = await findKey(view, [path, `${stem}.key`, `${stem}-key.pem`], leaf.spkiDer);
+  const key = await findKey(view, [path, ...listUsualKeyPaths(path)], leaf.spkiDer);
   return key === null ? null : { ...holder, key: addressAt(view, key) };
 }

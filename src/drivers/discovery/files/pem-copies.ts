@@ -81,3 +81,10 @@ export async function findKey(
   }
   return null;
 }
+
+/** Returns the conventional paths of a certificate's key: those of openssl guides and cfssl, and `private` next to `certs`. */
+export function listUsualKeyPaths(certificate: string): readonly string[] {
+  const stem = certificate.replace(/\.(?:crt|cer|cert|pem)$/, "");
+  const stems = new Set([stem, stem.replace(/\/certs(?=\/[^/]+$)/, "/private")]);
+  return [...stems].flatMap((one) => [`${one}.key`, `${one}-key.pem`]);
+}

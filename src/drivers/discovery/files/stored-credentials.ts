@@ -13,7 +13,7 @@ import { readCertificateFile } from "./find-issuer.ts";
 import { readKubeconfigUserSlots } from "./kubeconfigs.ts";
 import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 import { observedSlot } from "./observed-slot.ts";
-import { findKey } from "./pem-copies.ts";
+import { findKey, listUsualKeyPaths } from "./pem-copies.ts";
 
 const maxNeighbours = 64;
 
@@ -42,16 +42,17 @@ export async function slotsInFile(
 }
 
 /**
- * Finds a certificate's key in its directory. A key with an unrelated name counts only if no other certificate there uses it,
+ * Finds a certificate's key at its usual paths or in its directory. A key with an unrelated name counts only if no other certificate there uses it,
  * because a renewal replaces it.
  */
 async function findKeyNextTo(view: NodeView, path: string, spkiDer: Uint8Array): Promise<string | null> {
-  const stem = path.replace(/\.(?:crt|cer|cert|pem)$/, "");
   const directory = posix.dirname(path);
   const neighbours = (await listDirectoryOrEmpty(view, directory))
     .filter((name) => !hasInvalidUtf8(name))
     .map((name) => posix.join(directory, name));
-  const usual = [path, `${stem}.key`, `${stem}-key.pem`].filter((one) => neighbours.includes(one));
+  const usual = [path, ...listUsualKeyPaths(path)].filter(
+    (one) => neighbours.includes(one) || posix.dirname(one) !== directory,
+  );
   const key = await findKey(view, usual, spkiDer);
   if (key !== null) return key;
   const others = neighbours

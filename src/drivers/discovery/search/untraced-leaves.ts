@@ -21,6 +21,7 @@ import {
 import { detectBackups, isOfOtherNode } from "../files/backup-copies.ts";
 import { hasClusterIssuer } from "../files/cluster-clients.ts";
 import { getSlotPath } from "../files/observed-slot.ts";
+import { listUsualKeyPaths } from "../files/pem-copies.ts";
 import { usesKeyOfOther } from "../files/stored-credentials.ts";
 import { describeFilesOfOtherNodes, findMember, installerOrigin } from "./installer-files.ts";
 import { describeLeaves, type LeafWithSlot, readLeaves } from "./read-leaves.ts";
@@ -120,9 +121,8 @@ async function hasUnusableKey(
   path: string,
   [leaf]: readonly Certificate[],
 ): Promise<boolean> {
-  const stem = path.replace(/\.(?:crt|cer|cert|pem)$/, "");
   const keys = await Promise.all(
-    [`${stem}.key`, `${stem}-key.pem`].map(async (name) => {
+    listUsualKeyPaths(path).map(async (name) => {
       const address = addressAt(view, name);
       return readKeyAt(address, new Map([[formatAddress(address), await view.read(name)]]));
     }),

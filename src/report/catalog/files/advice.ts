@@ -2,6 +2,7 @@
 import type { KubeletRestartRepair } from "../../../core/checks/certificates/kubelet-serving.ts";
 import { isForbidden } from "../../../core/checks/unreadable.ts";
 import { decodeAddress } from "../../../core/model/address.ts";
+import { isInUserHome } from "../../../core/model/pki/kubeconfig-file.ts";
 import { copyWithSudo } from "../../commands/copy-from-node.ts";
 import { moveAsideCommand, replaceDirectoryCommand } from "../../commands/files.ts";
 import { kubeadmPhase } from "../../commands/kubeadm.ts";
@@ -186,7 +187,10 @@ export const filesAdvice = {
         : replaceKey(subject),
     ],
     "key-encrypted": ({ params }) => [decryptKey(params.path)],
-    "kubeconfig-broken": (subject) => replaceDamaged(subject.params.path, subject),
+    "kubeconfig-broken": (subject) => [
+      ...replaceDamaged(subject.params.path, subject),
+      ...when(isInUserHome(subject.pathOnNode), note("issue-user-kubeconfig", { path: subject.path })),
+    ],
     "manifest-broken": ({ tool }) => [correctManifest(tool), checkAgain(tool)],
     "kubelet-config-broken": ({ params, tool }) => [
       shell("correct-kubelet-config", journalTailCommand(["kubelet"], tool), { path: params.path }),

@@ -21,6 +21,7 @@ const limits = {
 
 const kinds = {
   calico: "Calico's client certificate for etcd",
+  bundled: "a certificate that is not the first in its file",
   der: "a certificate in DER format",
   intermediate: "an intermediate CA",
   "of-intermediate": "signed by an intermediate CA",
@@ -57,9 +58,9 @@ export const foundFilesWords = {
       },
     },
     "found-file-unusable": {
-      meaning: "A file next to the cluster's certificates cannot work. No process is known to use it.",
+      meaning: "A file next to the cluster's certificates cannot work. No Kubernetes component uses it.",
       message: ({ params }) =>
-        `${params.path} ${faults[params.fault]}; ${params.owner === undefined ? "no process was found that uses it" : `it is the installer's copy of a certificate of ${params.owner}`}`,
+        `${params.path} ${faults[params.fault]}; ${params.owner === undefined ? "no Kubernetes component uses it" : `it is the installer's copy of a certificate of ${params.owner}`}`,
       many: (views) =>
         `${views.length} copies of other nodes' etcd certificates have expired or have another issuer, and the installer may distribute them again`,
       actions: {

@@ -21,6 +21,7 @@ const limits = {
 
 const kinds = {
   calico: "Calico 访问 etcd 的客户端证书",
+  bundled: "不在文件首位的证书",
   der: "DER 格式的证书",
   intermediate: "中间 CA",
   "of-intermediate": "由中间 CA 签发",
@@ -53,9 +54,9 @@ export const foundFilesWords: Translation<typeof englishWords> = {
       },
     },
     "found-file-unusable": {
-      meaning: "与集群证书位于同一目录的某个文件不可用。未发现使用它的进程。",
+      meaning: "与集群证书位于同一目录的某个文件不可用。Kubernetes 组件不使用该文件。",
       message: ({ params }) =>
-        `${params.path} ${faults[params.fault]}；${params.owner === undefined ? "未发现使用它的进程" : `它是安装工具保存的 ${params.owner} 的证书副本`}`,
+        `${params.path} ${faults[params.fault]}；${params.owner === undefined ? "Kubernetes 组件不使用该文件" : `它是安装工具保存的 ${params.owner} 的证书副本`}`,
       many: (views) =>
         `其他节点的 ${views.length} 个 etcd 证书副本已过期或签发者不符，安装工具可能再次分发它们`,
       actions: {

@@ -1,4 +1,5 @@
 // Advice for findings about key pairs, issuers and identities.
+import { isInUserHome } from "../../../core/model/pki/kubeconfig-file.ts";
 import { addKeyIdentifiersCommand } from "../../commands/ca-renewal.ts";
 import { extractCaCommand } from "../../commands/ca-renewal.ts";
 import { moveToFrontCommand } from "../../commands/files.ts";
@@ -25,7 +26,8 @@ function renewAnomaly(command: string): Action {
 
 export const identityAdvice = {
   findings: {
-    "key-does-not-match": ({ target, tool }) => replacePairs(target, tool),
+    "key-does-not-match": ({ target, tool, path, pathOnNode }) =>
+      isInUserHome(pathOnNode) ? [note("issue-user-kubeconfig", { path })] : replacePairs(target, tool),
     "authority-key-does-not-match": ({ path }) => [
       shell("find-right-ca", `sha256sum ${shellQuote(path)}`),
       ...copyCaPair(),

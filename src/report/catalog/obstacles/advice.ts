@@ -23,6 +23,8 @@ export function adviseObstacle(obstacle: Obstacle, tool: Tool): readonly Action[
     case "observed":
       if (obstacle.untraced !== undefined) return [renewUntraced([obstacle.untraced], obstacle, tool)];
       if (obstacle.needsControlPlane) return [note("signer-not-on-worker"), ...renewFromControlPlane(tool)];
+      if (obstacle.keyless !== undefined)
+        return [note("reissue-without-key", { path: belowRoot(tool.root, obstacle.keyless) })];
       return [obstacle.by === undefined ? note("observed-unused") : note("observed-in-use", obstacle.by)];
     case "owned":
       return ownerProcedure({ ...obstacle.owner, ways: obstacle.owner.ways.slice(0, 2) }, tool);

@@ -11,6 +11,8 @@ export const obstaclesWords = {
       "no process was found that uses this certificate. If the file is unused, move it to a directory named old, which Perennial ignores. Otherwise, renew it explicitly",
     "renew-user": (p: Texts<"user">) =>
       `if the user or program ${p.user} no longer needs access, remove its kubeconfig entry or move the file to a directory named old. Otherwise, renew the certificate explicitly`,
+    "reissue-without-key": (p: Texts<"path">) =>
+      `Perennial cannot renew ${p.path}, because it found no separate private key for it. The person who has that key needs a new certificate from the administrator of the cluster's CA, and then has to restart the program that uses it. If the file is unused, move it to a directory named old, which Perennial ignores`,
     "observed-unused":
       "Perennial only monitors this certificate: its issuer must renew it. If no process reads the file, move the file to another directory",
     "observed-in-use": (p: Texts<"field" | "source">) =>

@@ -11,6 +11,8 @@ export const obstaclesWords: Translation<typeof englishWords> = {
       "未找到使用该证书的进程。若文件已不再使用，请移到名为 old 的目录（Perennial 会忽略该目录）；否则请明确指定该证书进行续期",
     "renew-user": (p) =>
       `如果用户或程序 ${p.user} 不再需要访问集群，请删除它的 kubeconfig 条目，或把文件移到名为 old 的目录；否则请明确指定该证书进行续期`,
+    "reissue-without-key": (p) =>
+      `未找到 ${p.path} 专用的私钥，因此 Perennial 无法为其续期。私钥的持有人需向集群 CA 的管理员申请新证书，然后重启使用它的程序。若文件已不再使用，请移到名为 old 的目录，Perennial 会忽略该目录`,
     "observed-unused": "Perennial 只检查该证书：需由其签发方续期；如果没有程序读取它，可把它移到其他目录",
     "observed-in-use": (p) =>
       `Perennial 只检查该证书：需由其签发方续期；${p.source} 中的 ${p.field} 引用了它`,

@@ -335,7 +335,8 @@ export const plan = {
   nothing: "Nothing to do: no certificate is due for renewal.",
   nothingOnNodes: "No certificate on the nodes needs to be renewed.",
   nothingSigned: "Nothing to install: no signed certificate matches a pending CSR.",
-  leftOut: (count: number) => `Skipped: ${counted(count, "certificate")} that cannot be renewed; see above.`,
+  leftOut: (count: number) =>
+    `Skipped: ${counted(count, "certificate")} that this plan does not renew; see above.`,
   refused: (count: number) =>
     `Refused: the plan cannot be applied for ${count === 1 ? "1 reason" : `${count} reasons`}.`,
   summary: (renew: number, follow: number, keep: number, leftOut: number) =>

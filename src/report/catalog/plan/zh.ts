@@ -306,7 +306,7 @@ export const plan: typeof english = {
   nothing: "无需操作：没有需要续期的证书。",
   nothingOnNodes: "节点上没有需要续期的证书。",
   nothingSigned: "没有可安装的内容：没有与待签 CSR 匹配的已签发证书。",
-  leftOut: (count) => `已跳过：${count} 个证书无法续期，见上文。`,
+  leftOut: (count) => `已跳过：本计划不续期 ${count} 个证书，见上文。`,
   refused: (count) => `已拒绝：计划因 ${count} 个原因无法执行。`,
   summary: (renew, follow, keep, leftOut) =>
     `计划：续期 ${renew} 个证书，更新 ${follow} 个副本，保持不变 ${keep} 个${leftOut === 0 ? "" : `，跳过 ${leftOut} 个`}。`,

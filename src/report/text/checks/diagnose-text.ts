@@ -121,7 +121,10 @@ function sharedStepLines(
   { next, advice, at }: DiagnoseResult,
   { lang, width, targetArgs }: DiagnoseTextOptions,
 ): readonly string[] | null {
-  if (next.code !== "next-step" || advice === undefined) return null;
+  if (advice === undefined) return null;
+  // Running `check` would only lead to this step.
+  const leadsToStep = next.code === "check" && !["none", "diagnose"].includes(advice.next.code);
+  if (next.code !== "next-step" && !leadsToStep) return null;
   return nextStepLines(
     advice.next,
     { at, ...advice, ...(targetArgs && { targetArgs }) },

@@ -29,7 +29,9 @@ function renewals(findings: readonly AnyFinding[]): {
   readonly here: readonly AnyFinding[];
   readonly elsewhere: readonly AnyFinding[];
 } {
-  const wanted = findings.filter(isFixedByRenewal);
+  const wanted = findings.filter(
+    (one) => isFixedByRenewal(one) && !one.refusals?.some(({ code }) => code === "certificate-not-usable"),
+  );
   return {
     here: wanted.filter(
       (finding) => getObstacleCode(finding) === null || getObstacleCode(finding) === "authority-recreatable",
