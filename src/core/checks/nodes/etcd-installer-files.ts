@@ -43,16 +43,19 @@ export function relateInstallerFiles(facts: Facts): Facts {
 }
 
 /**
- * Returns another node's copy of a lost certificate, with its key. The file's name shows whose certificate it is, which the same
- * path alone would not. Of several copies, the one that expires last is returned.
+ * Returns another node's copy of a lost certificate, with its key. The file's name or the key that the node still has shows
+ * whose certificate it is, which the same path alone would not. Of several copies, the one that expires last is returned.
  */
 export function findInstallerCopy(facts: Facts, lost: SlotFacts): SlotFacts | undefined {
   const path = certificatePath(lost.slot);
   const owner = parseInstallerPath(path)?.node;
   const ca = namedAuthority(facts, lost.slot)?.signing;
-  if (owner === undefined || ca == null || (owner !== lost.slot.node && !canSignFor(facts, lost)))
-    return undefined;
-  return listIntactPairs(facts, path, [ca])[0];
+  const copies = ca == null ? [] : listIntactPairs(facts, path, [ca]);
+  if (owner !== undefined) return owner === lost.slot.node || canSignFor(facts, lost) ? copies[0] : undefined;
+  // kubeasz and guides for cfssl install one pair on all nodes.
+  return copies.find(
+    ({ certificate }) => certificate.state === "present" && hasMatchingKey(certificate.value.leaf, lost.key),
+  );
 }
 
 /**
