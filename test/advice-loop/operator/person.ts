@@ -322,14 +322,36 @@ export function findInput(request: Request, next: readonly Action[]): string | n
   return [runOn.place, code, String(params["purpose"])].find((name) => name in inputs) ?? null;
 }
 
+/** Returns the node from which the person copies `paths`. If no control-plane node has usable ones, a backup replaces it. */
+function findSource(
+  input: string,
+  { sites, verdict, action }: Request,
+  paths: readonly string[],
+): Site | undefined {
+  if (inputs[input]?.outcome === "copied")
+    return sites.find(({ layout }) => layout.node === action.params["owner"]);
+  if (input !== "copy-from-control-plane") return undefined;
+  return sites.find(
+    ({ layout }) =>
+      !layout.isWorker &&
+      selectNode(verdict, layout.node).problems.every(
+        ({ path, defect }) => !paths.includes(path) || defect.startsWith("expir"),
+      ),
+  );
+}
+
 export function supply(input: string, request: Request): "unjustified" | "supplied" | "waiting" {
   const { needs, outcome } = inputs[input]!;
   const needed = listSituations(request).flatMap((one) => needs(one).map((path) => ({ ...one, path })));
   if (needed.length === 0) return "unjustified";
   if (outcome === undefined) return "waiting";
-  const owner = request.sites.find(({ layout }) => layout.node === request.action.params["owner"]);
+  const source = findSource(
+    input,
+    request,
+    needed.map(({ path }) => path),
+  );
   for (const { site, backup, path } of outcome === "signed" ? [] : needed) {
-    const text = outcome === "copied" ? readText(owner!.root, path) : backup.get(path);
+    const text = source === undefined ? backup.get(path) : readText(source.root, path);
     rmSync(join(site.root, path), { force: true, recursive: true });
     writeText(site.root, path, text ?? "");
   }

@@ -8,7 +8,7 @@ import { kubeadmPhase } from "../../commands/kubeadm.ts";
 import { restoreCaCommands } from "../../commands/restore-ca.ts";
 import { flags } from "../../flags.ts";
 import type { Tool } from "../../tool-command.ts";
-import { type Action, note, run, shell, when } from "../action.ts";
+import { type Action, locate, note, run, runOnNode, shell, when } from "../action.ts";
 import { allowLink, checkDatabase, findBackup, renewCas, renewFromControlPlane } from "../common/advice.ts";
 import { splitSigningBundle } from "../notices/advice.ts";
 import { approveKubeletRequest } from "../obstacles/advice.ts";
@@ -34,12 +34,12 @@ function nameCaKey({ slots }: SlotsAt, tool: Tool): Action {
 
 /** Returns the advice for restoring a CA. `found` is the path of an old certificate of the CA that has its key next to it. */
 function restoreCa(address: string, found: string | null, tool: Tool): readonly Action[] {
-  const { fromOtherNode: far, fromBackup: near } = restoreCaCommands(
-    decodeAddress(address).path,
-    found ?? "",
-    tool,
+  const { node, path } = decodeAddress(address);
+  const { fromOtherNode: far, fromBackup: near } = restoreCaCommands(path, found ?? "", tool);
+  return locate(
+    [...when(found !== null, shell("use-old-ca", near)), shell("copy-ca-with-key", far)],
+    runOnNode(tool.isCluster ? node : null),
   );
-  return [...when(found !== null, shell("use-old-ca", near)), shell("copy-ca-with-key", far)];
 }
 
 const restoreOrRecreate: RefusalAdviser<"certificate-not-usable" | "missing-not-recreated"> = (
