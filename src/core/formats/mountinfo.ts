@@ -1,5 +1,4 @@
 // Parses a mount table in the format of proc_pid_mountinfo(5).
-import { posix } from "node:path";
 
 export interface Mount {
   readonly device: string;
@@ -22,12 +21,16 @@ export function findBindSource(mounts: readonly Mount[], point: string): string 
   const bound = mounts.findLast((mount) => mount.point === point);
   if (bound === undefined) return null;
   const [source] = mounts
-    .filter(
-      ({ device, root }) => device === bound.device && `${bound.root}/`.startsWith(posix.join(root, "/")),
-    )
+    .filter(({ device, root }) => device === bound.device && `${bound.root}/`.startsWith(toPrefix(root)))
     .filter((mount) => mount.point !== point)
     .toSorted((a, b) => a.root.length - b.root.length || a.point.length - b.point.length);
-  return source === undefined ? null : posix.join(source.point, posix.relative(source.root, bound.root));
+  if (source === undefined) return null;
+  const below = bound.root.slice(toPrefix(source.root).length);
+  return below === "" ? source.point : toPrefix(source.point) + below;
+}
+
+function toPrefix(directory: string): string {
+  return directory.replace(/\/?$/, "/");
 }
 
 function decodeOctalEscapes(field: string): string {
