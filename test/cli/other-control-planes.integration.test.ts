@@ -261,7 +261,9 @@ describe("units as installation guides create them", () => {
     expect((await today("diagnose")).out).toMatch(
       regex`${diagnoseEn.certainties.likely} ${catalogPattern(diagnoseEn.causes["certificate-expired"])}`,
     );
-    expect((await today("check")).out).toContain(en.actions["observed-unused"]);
+    expect((await today("check")).out).toContain(
+      en.actions["reissue-without-key"]({ path: join(root, ssl, "spare.pem") }),
+    );
     renameSync(join(root, ssl, "spare.pem"), join(root, "spare.pem"));
     expect((await today("check")).code).toBe(0);
   });
