@@ -146,18 +146,25 @@ describe("a certificate that a cluster CA signed", () => {
     expect(changesOf(await planBy("--root", root))).toEqual({ [`m1/${pair[0]}`]: "renew" });
   });
 
-  it("is renewed if a pod mounts it with subPath", async () => {
-    const root = await controlPlane();
-    const source = "/var/lib/kubelet/pods/0f8fad5b-d9cb-469f-a165-70867728950e/volume-subpaths/data/agent/0";
-    put(root, "data/agent/kubeconfig", kubeconfigFor(root, await expiredClient(authorityIn(root, "ca"))));
-    addAgentContainer(root, { namespace: "ops", pod: "agent", source });
-    put(
-      root,
-      "proc/1/mountinfo",
-      `2 1 8:2 / /data rw - ext4 x rw\n3 1 8:2 /agent ${source} rw - ext4 x rw\n`,
-    );
-    expect(changesOf(await planBy("--root", root))).toEqual({ "m1/data/agent/kubeconfig": "renew" });
-  });
+  it.each(["/agent", "/agent/kubeconfig"])(
+    "is only reported if a pod mounts %s with subPath",
+    async (subPath) => {
+      const root = await controlPlane();
+      const source =
+        "/var/lib/kubelet/pods/0f8fad5b-d9cb-469f-a165-70867728950e/volume-subpaths/data/agent/0";
+      put(root, "data/agent/kubeconfig", kubeconfigFor(root, await expiredClient(authorityIn(root, "ca"))));
+      addAgentContainer(root, { namespace: "ops", pod: "agent", source });
+      put(
+        root,
+        "proc/1/mountinfo",
+        `2 1 8:2 / /data rw - ext4 x rw\n3 1 8:2 ${subPath} ${source} rw - ext4 x rw\n`,
+      );
+      expect(await listProblems(root)).toEqual(["certificate-expired data/agent/kubeconfig"]);
+      expect(Object.keys(changesOf(await planBy("--all", "--root", root)))).not.toContain(
+        "m1/data/agent/kubeconfig",
+      );
+    },
+  );
 
   it("is reported if it follows its CA in a file", async () => {
     const root = await controlPlane();

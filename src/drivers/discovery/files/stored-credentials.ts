@@ -42,8 +42,8 @@ export async function slotsInFile(
 }
 
 /**
- * Finds a certificate's key at its usual paths or in its directory. A key with an unrelated name counts only if no other certificate there uses it,
- * because a renewal replaces it.
+ * Finds a certificate's key at its usual paths or in its directory. A key with an unrelated name counts only if no other
+ * certificate there uses it, because a renewal replaces it.
  */
 async function findKeyNextTo(view: NodeView, path: string, spkiDer: Uint8Array): Promise<string | null> {
   const directory = posix.dirname(path);

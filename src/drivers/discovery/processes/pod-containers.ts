@@ -1,6 +1,5 @@
 // Reads the running containers of pods created through the API, such as a DaemonSet's, from containerd's and docker's state
 // files.
-import { findBindSource, parseMountinfo } from "../../../core/formats/mountinfo.ts";
 import type { ApiPod, Consumer } from "../../../core/model/pki/inventory.ts";
 import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
@@ -39,30 +38,9 @@ export async function podContainers(
   const socket =
     kubeletSocket?.includes("containerd") === true ? kubeletSocket : "/run/containerd/containerd.sock";
   // Skip static pods, whose UID is a hash. Their manifests show which files they read.
-  const containers = [
-    ...ofContainerd.map((one) => fromContainerd(one, socket)),
-    ...ofDocker.flatMap(fromDocker),
-  ].filter(({ container, podUid }) => container !== "" && !/^[0-9a-f]{32}$/.test(podUid));
-  return resolveSubPaths(view, containers);
-}
-
-/** The kubelet binds a volume's `subPath` below the pod's directory, and gives the runtime only that mount point. */
-function isSubPath([, path]: Volume): boolean {
-  return /\/pods\/[0-9a-f-]{32,36}\/volume-subpaths\//.test(path);
-}
-
-async function resolveSubPaths(
-  view: NodeView,
-  containers: readonly PodContainer[],
-): Promise<readonly PodContainer[]> {
-  if (!containers.some(({ volumes }) => volumes.some(isSubPath))) return containers;
-  const table = await view.read("/proc/1/mountinfo");
-  const mounts = table.state === "present" ? parseMountinfo(Buffer.from(table.bytes).toString()) : [];
-  const resolve = (volume: Volume): Volume => {
-    const source = isSubPath(volume) ? findBindSource(mounts, volume[1]) : null;
-    return source === null ? volume : [volume[0], source];
-  };
-  return containers.map((container) => ({ ...container, volumes: container.volumes.map(resolve) }));
+  return [...ofContainerd.map((one) => fromContainerd(one, socket)), ...ofDocker.flatMap(fromDocker)].filter(
+    ({ container, podUid }) => container !== "" && !/^[0-9a-f]{32}$/.test(podUid),
+  );
 }
 
 /**

@@ -1,5 +1,6 @@
 // Chooses the directories of a node that are searched for certificates, and returns the files in them (ADR 0047).
 import { posix } from "node:path";
+import { findBindSource, parseMountinfo } from "../../../core/formats/mountinfo.ts";
 import { distinct, distinctBy } from "../../../core/model/distinct.ts";
 import { hasInvalidUtf8 } from "../../../core/model/file-name-encoding.ts";
 import { type SearchGap, searchLimits, type SearchResult } from "../../../core/model/pki/file-search.ts";
@@ -85,7 +86,22 @@ function isSearchable(directory: string): boolean {
 async function listMountedPaths(view: NodeView): Promise<readonly string[]> {
   const volumes = (await podContainers(view, undefined)).flatMap((container) => container.volumes);
   const paths = volumes.map(([, path]) => posix.normalize(path).replace(/(?<=.)\/$/, ""));
-  return distinct(paths).filter((path) => isSearchable(path) && !`${path}/`.startsWith("/etc/"));
+  return distinct([...paths, ...(await resolveSubPaths(view, paths))]).filter(
+    (path) => isSearchable(path) && !`${path}/`.startsWith("/etc/"),
+  );
+}
+
+/**
+ * Returns the directories behind the kubelet's `subPath` mounts. They are only searched, because the mount table does not
+ * distinguish a `hostPath` from the persistent volume of an unprivileged pod, which must not get a certificate renewed.
+ */
+async function resolveSubPaths(view: NodeView, paths: readonly string[]): Promise<readonly string[]> {
+  const points = paths.filter((path) => /\/pods\/[0-9a-f-]{32,36}\/volume-subpaths\//.test(path));
+  const table = points.length === 0 ? null : await view.read("/proc/1/mountinfo");
+  const mounts = table?.state === "present" ? parseMountinfo(Buffer.from(table.bytes).toString()) : [];
+  return points
+    .flatMap((point) => findBindSource(mounts, point) ?? [])
+    .map((path) => (/\.(?:crt|cert?|pem)$|kubeconfig$/.test(path) ? posix.dirname(path) : path));
 }
 
 /** Returns the directories of the existing files in `known` that the search has not come across. */
