@@ -3,7 +3,7 @@ import type { Facts, SlotFacts } from "../../../core/checks/facts.ts";
 import { formatAddress } from "../../../core/model/address.ts";
 import { listUnknowns } from "../../../core/model/cluster/live.ts";
 import type { BatchSize, MinReady } from "../../../core/model/cluster/readiness.ts";
-import { distinct } from "../../../core/model/distinct.ts";
+import { distinct, distinctBy } from "../../../core/model/distinct.ts";
 import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, codedError, isAppError } from "../../../core/model/errors.ts";
 import { isIssued } from "../../../core/model/pki/inventory.ts";
@@ -259,10 +259,9 @@ async function findUnwritable(slot: SlotFacts, stores: Stores): Promise<readonly
   const { holder, node } = slot.slot;
   const { cluster } = slot;
   const files = holder.form === "kubeconfig" ? [holder.file] : [holder.certificate, holder.key ?? []].flat();
+  const addresses = [...files, ...(cluster?.isEmbedded ? [cluster.object.address] : [])];
   const errors = await Promise.all(
-    [...files, ...(cluster?.isEmbedded ? [cluster.object.address] : [])].map(async (file) =>
-      stores.get(node)?.preflight(file),
-    ),
+    distinctBy(addresses, ({ path }) => path).map(async (file) => stores.get(node)?.preflight(file)),
   );
   return errors.flatMap((error) => (isAppError(error, "store-write-failed") ? [{ slot, node, error }] : []));
 }
