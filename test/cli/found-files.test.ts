@@ -22,6 +22,8 @@ import {
 
 const anchor = "usr/local/share/ca-certificates/etcd-ca.crt";
 const bundle = "etc/ssl/certs/ca-certificates.crt";
+const subPathMount =
+  "/var/lib/kubelet/pods/0f8fad5b-d9cb-469f-a165-70867728950e/volume-subpaths/data/agent/0";
 const read = (root: string, path: string): string => readFileSync(join(root, path), "utf8");
 const cli = (...words: readonly string[]) => runCli(words, { now: Date.now() });
 
@@ -150,14 +152,12 @@ describe("a certificate that a cluster CA signed", () => {
     "is only reported if a pod mounts %s with subPath",
     async (subPath) => {
       const root = await controlPlane();
-      const source =
-        "/var/lib/kubelet/pods/0f8fad5b-d9cb-469f-a165-70867728950e/volume-subpaths/data/agent/0";
       put(root, "data/agent/kubeconfig", kubeconfigFor(root, await expiredClient(authorityIn(root, "ca"))));
-      addAgentContainer(root, { namespace: "ops", pod: "agent", source });
+      addAgentContainer(root, { namespace: "ops", pod: "agent", source: subPathMount });
       put(
         root,
         "proc/1/mountinfo",
-        `2 1 8:2 / /data rw - ext4 x rw\n3 1 8:2 ${subPath} ${source} rw - ext4 x rw\n`,
+        `2 1 8:2 / /data rw - ext4 x rw\n3 1 8:2 ${subPath} ${subPathMount} rw - ext4 x rw\n`,
       );
       expect(await listProblems(root)).toEqual(["certificate-expired data/agent/kubeconfig"]);
       expect(Object.keys(changesOf(await planBy("--all", "--root", root)))).not.toContain(
@@ -165,6 +165,16 @@ describe("a certificate that a cluster CA signed", () => {
       );
     },
   );
+
+  it("may be missed if the subPath mounts cannot be resolved, and the check says so", async () => {
+    const root = await controlPlane();
+    addAgentContainer(root, { namespace: "ops", pod: "agent", source: subPathMount });
+    put(root, "proc/1/mountinfo/not-a-file", "");
+    const findings = await findingsOf(root, Date.now());
+    expect(findings.filter(({ code }) => code === "search-incomplete")).toMatchObject([
+      { params: { path: "/proc/1/mountinfo", limit: "unreadable" } },
+    ]);
+  });
 
   it("is reported if it follows its CA in a file", async () => {
     const root = await controlPlane();

@@ -34,6 +34,8 @@ const unsearched = [
   /\/(?:kubelet|docker|containerd|containers|sandboxes)(?:\/|$)|\/pods\/[0-9a-f-]{32,36}\//,
 ];
 
+const mountTable = "/proc/1/mountinfo";
+
 export interface FoundPaths extends SearchResult {
   /** The files that are named like private keys. They are not in `paths`, and have not been read. */
   readonly keys: readonly string[];
@@ -41,11 +43,7 @@ export interface FoundPaths extends SearchResult {
 
 /** Finds and reads the files that may hold a certificate, except for backups. Also searches next to the `known` files. */
 export async function searchNode(view: NodeView, known: readonly string[] = []): Promise<FoundPaths> {
-  const usual = await Promise.all([
-    searchIn(view, fixedDirectories),
-    searchHomes(view),
-    listMountedPaths(view).then((paths) => searchIn(view, paths)),
-  ]);
+  const usual = await Promise.all([searchIn(view, fixedDirectories), searchHomes(view), searchMounts(view)]);
   const missed = await listMissedDirectories(view, known, new Set(usual.flatMap(({ paths }) => paths)));
   const results = [...usual, await searchIn(view, missed)];
   const isNearCluster = (path: string): boolean =>
@@ -73,7 +71,11 @@ async function searchHomes(view: NodeView): Promise<FoundPaths> {
   ]
     .filter((home) => home.startsWith("/") && !/^\/(?:root$|dev|proc)\b/.test(home) && !hasInvalidUtf8(home))
     .map((home) => posix.join(home, ".kube"));
-  const found = await searchIn(view, distinct(directories));
+  return withGapIfUnreadable(view, path, await searchIn(view, distinct(directories)));
+}
+
+/** Adds a gap if the file at `path`, from which the searched directories were taken, could not be read. */
+async function withGapIfUnreadable(view: NodeView, path: string, found: FoundPaths): Promise<FoundPaths> {
   return (await isReadable(view, path))
     ? found
     : { ...found, gaps: [...found.gaps, { path, cause: "unreadable" }] };
@@ -83,21 +85,24 @@ function isSearchable(directory: string): boolean {
   return !unsearched.some((pattern) => pattern.test(directory));
 }
 
-async function listMountedPaths(view: NodeView): Promise<readonly string[]> {
+/** Searches what the node's containers mount. */
+async function searchMounts(view: NodeView): Promise<FoundPaths> {
   const volumes = (await podContainers(view, undefined)).flatMap((container) => container.volumes);
   const paths = volumes.map(([, path]) => posix.normalize(path).replace(/(?<=.)\/$/, ""));
-  return distinct([...paths, ...(await resolveSubPaths(view, paths))]).filter(
+  const points = paths.filter((path) => /\/pods\/[0-9a-f-]{32,36}\/volume-subpaths\//.test(path));
+  const directories = distinct([...paths, ...(await resolveSubPaths(view, points))]).filter(
     (path) => isSearchable(path) && !`${path}/`.startsWith("/etc/"),
   );
+  const found = await searchIn(view, directories);
+  return points.length === 0 ? found : withGapIfUnreadable(view, mountTable, found);
 }
 
 /**
  * Returns the directories behind the kubelet's `subPath` mounts. They are only searched, because the mount table does not
  * distinguish a `hostPath` from the persistent volume of an unprivileged pod, which must not get a certificate renewed.
  */
-async function resolveSubPaths(view: NodeView, paths: readonly string[]): Promise<readonly string[]> {
-  const points = paths.filter((path) => /\/pods\/[0-9a-f-]{32,36}\/volume-subpaths\//.test(path));
-  const table = points.length === 0 ? null : await view.read("/proc/1/mountinfo");
+async function resolveSubPaths(view: NodeView, points: readonly string[]): Promise<readonly string[]> {
+  const table = points.length === 0 ? null : await view.read(mountTable);
   const mounts = table?.state === "present" ? parseMountinfo(Buffer.from(table.bytes).toString()) : [];
   return points
     .flatMap((point) => findBindSource(mounts, point) ?? [])
