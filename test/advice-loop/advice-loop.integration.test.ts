@@ -23,6 +23,8 @@ const formerViolations = [
   "kubespray-ha: cluster-ca-expiring@ca, address-not-in-sans@m2/apiserver, ca-in-place-of-leaf@m3/etcd-server, anchor-not-renewed@m1/etcd-ca",
   "kubeadm-ha: cluster-expiring@node, pair-missing@m2/etcd-server, ca-missing@m2/etcd-ca",
   "kubeasz-ha: cluster-expired@node, copied-from-first-node@m2/kubelet-server, ca-pair-of-other-cluster@m2/ca, unlisted-truncated@w1/calico",
+  "kubeadm-other-directory: issued-in-the-future@node, ca-key-truncated@ca, manifest-moved@etcd",
+  "kubeadm-other-directory: issued-in-the-future@node, ca-key-truncated@ca, manifest-copied@etcd",
   "tos: certificate-empty@etcd-server",
   "tos: ca-of-other-cluster@etcd-ca",
   "tos: external-ca@etcd-ca, ca-of-other-cluster@etcd-ca",

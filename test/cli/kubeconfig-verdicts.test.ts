@@ -223,6 +223,20 @@ describe("a kubeconfig that authenticates as the node", () => {
   });
 });
 
+it("asks whether a user keeps access before renewing a certificate that is not valid yet", async () => {
+  const root = await createNode();
+  const ca = authorityIn(root, "ca");
+  put(root, ofDev, kubeconfigOf(ca, await newLeaf(ca, { ...dev, notBefore: today + 7 * day })));
+
+  const { out } = await runCli(["check", "--root", root, "-o", "json"]);
+
+  expect(JSON.parse(out).nextStep.actions).toMatchObject([
+    { code: "confirm-clock" },
+    { code: "await-start-date" },
+    { code: "renew-user", params: { user: "dev" }, command: expect.stringContaining("--accept-clock") },
+  ]);
+});
+
 // https://github.com/kubernetes/kubernetes/issues/39767
 it.each(["embedded", "referenced"])("renews a user's %s certificate only when it is named", async (form) => {
   const root = await createNode();

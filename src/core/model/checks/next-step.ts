@@ -29,6 +29,8 @@ export type NextStep = {
         readonly code: "confirm-clock";
         readonly validFrom: number;
         readonly renewal?: Renewal;
+        /** The person whose certificate `renewal` renews. */
+        readonly user?: string;
         /** Set if only a worker was read, whose certificates are renewed from a control-plane node. */
         readonly isWorker?: true;
       }

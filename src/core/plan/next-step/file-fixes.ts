@@ -70,6 +70,8 @@ export function withBlockingFixes(step: NextStep, facts: Facts, findings: readon
     (one) =>
       isBlocking(one, facts) ||
       (isLost && canWait(one)) ||
+      // Waiting for the start date does not bring a static pod back.
+      (step.code === "confirm-clock" && one.code === "manifest-missing" && one.params.found !== null) ||
       (step.code === "restore-certificates" && needsBackup(one)),
   );
   if (fixes.length === 0 || step.code === "none") return step;

@@ -2,7 +2,7 @@
 import { type Facts, isSlotExpired } from "../../checks/facts.ts";
 import { isFixedByRenewal, getObstacleCode } from "../../checks/fixed-by-renewal.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
-import type { FileRepair, NextStep, Renewal } from "../../model/checks/next-step.ts";
+import type { FileRepair, NextStep } from "../../model/checks/next-step.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
 import { loadedSlots } from "../common/kubelet-pair.ts";
 import { hasChanges } from "../common/steps.ts";
@@ -48,7 +48,7 @@ export function recoveryStep(situation: SituationWithFacts): NextStep {
     if (replaced.length > 0) return { code: "confirm-ca", files: replaced, renewal };
     const needed = listLostForRestarts(renewal, situation);
     if (needed.length > 0) return { code: "restore-lost-files", files: needed };
-    if (renewal.acceptsClock) return clockStep(findings, renewal) ?? renewal;
+    if (renewal.acceptsClock) return clockStep(findings, { renewal }) ?? renewal;
     if (shared.length > 0 && renewal.peers !== undefined && !("endpoint" in renewal.peers))
       return { ...renewal, needsRepair: true };
     // The advice for a single node of several starts with a cluster file.
@@ -89,11 +89,12 @@ export function recoveryStep(situation: SituationWithFacts): NextStep {
 }
 
 /** Returns the step for certificates that are not valid yet, or null if there are none. */
-function clockStep(findings: readonly AnyFinding[], renewal?: Renewal): NextStep | null {
+function clockStep(
+  findings: readonly AnyFinding[],
+  remedy: ReturnType<typeof renewFutureByName>,
+): NextStep | null {
   const dates = listFutureDates(findings);
-  return dates.length === 0
-    ? null
-    : { code: "confirm-clock", validFrom: Math.max(...dates), ...(renewal && { renewal }) };
+  return dates.length === 0 ? null : { code: "confirm-clock", validFrom: Math.max(...dates), ...remedy };
 }
 
 /**

@@ -1,5 +1,6 @@
 // Chooses the renewal to recommend. Each one is tried with the planner first. Pure.
 import { isFixedByRenewal } from "../../checks/fixed-by-renewal.ts";
+import { withPersonalUser } from "../../checks/kubeconfigs/user-credential.ts";
 import { isRenewableByName } from "../../checks/obstacle.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { NextStep, Peers, Renewal } from "../../model/checks/next-step.ts";
@@ -192,23 +193,30 @@ export function untracedStep({ findings, withinSeconds, plan }: SituationWithFac
   return planned?.refusals.length === 0 && hasChanges(planned) ? { code: "renew", ...renewal } : null;
 }
 
-/** Returns the renewal of the certificates that are not valid yet, and that are renewed only by name. */
-export function renewFutureByName({
-  facts,
-  findings,
-  withinSeconds,
-  plan,
-}: SituationWithFacts): Renewal | undefined {
-  const slots = findings
+/**
+ * Returns the renewal of the certificates that are not valid yet, and that are renewed only by name. Those of persons come last
+ * and one at a time, with `user`, because the operator decides whether each keeps access.
+ */
+export function renewFutureByName({ facts, findings, withinSeconds, plan }: SituationWithFacts): {
+  readonly renewal?: Renewal;
+  readonly user?: string;
+} {
+  const future = findings
     .flatMap(({ code, slot }) =>
       code === "certificate-not-yet-valid" ? (facts.slots.get(slot ?? "") ?? []) : [],
     )
     .filter((one) => isRenewableByName(facts, one))
-    .map(({ slot }) => slot.id);
-  if (slots.length === 0) return undefined;
+    .map((one) => ({ id: one.slot.id, ...withPersonalUser(facts, one) }));
+  const impersonal = future.filter(({ user }) => user === undefined);
+  const chosen = impersonal.length > 0 ? impersonal : future.slice(0, 1);
+  if (chosen[0] === undefined) return {};
+  const slots = chosen.map(({ id }) => id);
   const renewal = { ...baseRenewal(findings, withinSeconds), slots, acceptsClock: true as const };
   const planned = plan(renewal);
-  return planned?.refusals.length === 0 && hasChanges(planned) ? renewal : undefined;
+  const { user } = chosen[0];
+  return planned?.refusals.length === 0 && hasChanges(planned)
+    ? { renewal, ...(user !== undefined && { user }) }
+    : {};
 }
 
 /** Returns the refusal to renew the expiring CAs whose key was not found. Its advice says where the key may be. */

@@ -50,6 +50,10 @@ function next(command: string): Action {
   return run("next", command);
 }
 
+function renewEarly(command: string, user: string | undefined): Action {
+  return user === undefined ? run("renew-before-start-date", command) : run("renew-user", command, { user });
+}
+
 function adviseByCode(step: NextStep, scope: Scope): readonly Action[] {
   const { tool } = scope;
   const restored = (files: readonly NodeFile[]) => ({
@@ -98,9 +102,7 @@ function adviseByCode(step: NextStep, scope: Scope): readonly Action[] {
       return [
         run("confirm-clock", clockCommand),
         note("await-start-date", { notBefore: step.validFrom }),
-        ...(step.renewal
-          ? [run("renew-before-start-date", renewalCommands(step.renewal, tool).join(" && "))]
-          : []),
+        ...(step.renewal ? [renewEarly(renewalCommands(step.renewal, tool).join(" && "), step.user)] : []),
         ...when(
           step.isWorker,
           note("renew-worker-before-start-date"),
