@@ -25,6 +25,7 @@ const formerViolations = [
   "kubeasz-ha: cluster-expired@node, copied-from-first-node@m2/kubelet-server, ca-pair-of-other-cluster@m2/ca, unlisted-truncated@w1/calico",
   "kubeadm-other-directory: issued-in-the-future@node, ca-key-truncated@ca, manifest-moved@etcd",
   "kubeadm-other-directory: issued-in-the-future@node, ca-key-truncated@ca, manifest-copied@etcd",
+  "kubeasz-ha: cluster-external-ca@ca, key-truncated@w1/kubelet-server",
   "tos: certificate-empty@etcd-server",
   "tos: ca-of-other-cluster@etcd-ca",
   "tos: external-ca@etcd-ca, ca-of-other-cluster@etcd-ca",

@@ -165,9 +165,13 @@ function withoutRefusedRenewals(
     );
   const others = actions.filter(({ code }) => code !== "renew");
   if (blocksRenewal && others.some(({ code }) => code === "write-requests")) return others;
-  if (!actions.some(({ isRenewal }) => isRenewal)) return actions;
-  if (findings.some(isRenewable)) return actions;
   const refused = findings.flatMap(({ refusals = [] }) => refusals);
+  // A worker's damaged pair needs the refusal's advice even if no renewal is suggested, as with an external CA.
+  const isUnproven =
+    findings.every(({ code }) => damageCodes.has(code)) &&
+    refused.some(({ code }) => code === "identity-unproven");
+  if (!isUnproven && !actions.some(({ isRenewal }) => isRenewal)) return actions;
+  if (findings.some(isRenewable)) return actions;
   const replacements = [
     ...findings.flatMap(({ unwritten }) => (unwritten === undefined ? [] : adviseObstacle(unwritten, tool))),
     ...mergedRefusals(refused).flatMap((refusal) => adviseRefusal(refusal, tool, refused)),
