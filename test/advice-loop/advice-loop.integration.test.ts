@@ -26,6 +26,7 @@ const formerViolations = [
   "kubeadm-other-directory: issued-in-the-future@node, ca-key-truncated@ca, manifest-moved@etcd",
   "kubeadm-other-directory: issued-in-the-future@node, ca-key-truncated@ca, manifest-copied@etcd",
   "kubeasz-ha: cluster-external-ca@ca, key-truncated@w1/kubelet-server",
+  "hard-way: issued-in-the-future@node, key-encrypted@front-proxy-client, link-dangling@apiserver",
   "tos: certificate-empty@etcd-server",
   "tos: ca-of-other-cluster@etcd-ca",
   "tos: external-ca@etcd-ca, ca-of-other-cluster@etcd-ca",
@@ -172,6 +173,16 @@ describe("following the next step", needs("openssl"), () => {
     expect(transcript).toContain(
       "$ perennial renew --ca ca --ca etcd-ca --ca front-proxy-ca --accept-clock --root ",
     );
+  });
+
+  it("restores a moved manifest without waiting for the start date of the certificates", async () => {
+    const chosen = parseCase("kubeadm-other-directory: issued-in-the-future@node, manifest-moved@etcd");
+    const { transcript } = await expectNoViolation(chosen, false);
+
+    expect(transcript.match(/(?<=^next: )\S+/gm)?.slice(0, 2)).toEqual([
+      "move-manifest-back",
+      "confirm-clock",
+    ]);
   });
 
   it("points the kubeconfigs of a kind node at its new address, and adds no SAN for the old one", async () => {

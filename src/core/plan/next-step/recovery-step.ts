@@ -75,17 +75,25 @@ export function recoveryStep(situation: SituationWithFacts): NextStep {
   const isOnlyExternal =
     renewal?.code === "resolve-refusals" &&
     renewal.refusals.every(({ code }) => code === "externally-managed");
+  if (renewal !== null && !(isOnlyExternal && signing !== null)) return renewal;
+  const future = owned === null ? renewFutureByName(situation) : null;
+  // A user's certificate stops no component, so it waits for the other critical findings.
+  const urgent = future?.user === undefined ? [] : findings.filter(isCriticalAtAnyTime);
   return (
-    (isOnlyExternal && signing !== null ? null : renewal) ??
-    (owned === null ? clockStep(findings, renewFutureByName(situation)) : null) ??
+    (future === null || urgent.length > 0 ? null : clockStep(findings, future)) ??
     signing ??
     owned ??
     namesStep(situation) ??
     untracedStep(situation) ??
     copiesStep(situation) ??
     keylessAuthorityStep(situation) ??
-    firstCritical(findings)
+    firstCritical([...urgent, ...findings])
   );
+}
+
+/** Checks for a critical finding that waiting for a start date does not resolve. */
+function isCriticalAtAnyTime(finding: AnyFinding): boolean {
+  return finding.severity === "critical" && listFutureDates([finding]).length === 0;
 }
 
 /** Returns the step for certificates that are not valid yet, or null if there are none. */
