@@ -61,6 +61,7 @@ function runScenario({ scenario, platform, tag }, directory) {
       ...process.env,
       HA_CONTAINERD: containerd,
       KUBEBUILDER_ASSETS: fetchCondaPackage({ name: "kubernetes-server", version: kubernetes }),
+      PERENNIAL_E2E_PLATFORM: platform,
       PERENNIAL_TEST_JSON: file,
     },
   );
@@ -155,7 +156,8 @@ const results = runs.map((each) => {
     console.error(
       "warning: the result is not recorded, because the checkout differs from the commit that was built",
     );
-  else if (Object.keys(cases).length > 0) record(each, cases, commit);
+  else if (Object.keys(cases).length > 0 && process.env["PERENNIAL_E2E_SITES"] === undefined)
+    record(each, cases, commit);
   return { ...each, isPassed, minutes: (performance.now() - started) / 60_000 };
 });
 await work.remove();

@@ -19,6 +19,7 @@ export const platforms = new Map([
   ["1.34", {}],
   ["1.34-containerd2", { containerd: "2" }],
   ["1.29", { kubernetes: "1.29.4" }],
+  ["1.24", { kubernetes: "1.24.3" }],
   ["1.20", { kubernetes: "1.20.3" }],
 ]);
 
@@ -66,6 +67,7 @@ export const scenarios = /** @type {const} */ ({
   "stage-faults": ["1.34"],
   "daemon-deployment": ["1.34"],
   tos: ["1.20"],
+  sites: ["1.34", "1.29", "1.24", "1.20"],
   "etcd-versions": ["1.34"],
   replicas: ["1.34"],
   [freshMachine]: ["1.34"],

@@ -51,7 +51,9 @@ function selectCases(results: Results, feature: Feature, platform: string): read
     if (covered === null) return [];
     const [main, ...others] = covered;
     const cases = results[`${scenario} ${platform}`] ?? {};
-    const names = Object.keys({ ...results[`${scenario} ${scenarios[scenario][0]}`], ...cases });
+    // Each site has its own Kubernetes version.
+    const complete = scenario === "sites" ? platform : scenarios[scenario][0];
+    const names = Object.keys({ ...results[`${scenario} ${complete}`], ...cases });
     if (names.length === 0)
       return main === feature || others.some(([, one]) => one === feature) ? [null] : [];
     return names

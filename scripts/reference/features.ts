@@ -92,6 +92,7 @@ export const coverage: Readonly<Record<Scenario, Coverage | null>> = {
   "stage-faults": ["resume"],
   "daemon-deployment": ["daemon"],
   tos: ["tos"],
+  sites: ["renew", [/\bCA\b/, "renewCa"], [/recovered/, "recover"], [/rotated/, "rotate"]],
   "etcd-versions": null,
   replicas: null,
   "fresh-machine": null,

@@ -1,5 +1,5 @@
 // Derives a case from a seed: a node or a cluster, and one to four faults.
-import { createHash } from "node:crypto";
+import { createPicker } from "../support/seeded-picker.ts";
 import { clusterWideFaults, foreignFaults, missedFaults } from "./faults/between-nodes.ts";
 import { damageFaults } from "./faults/damage.ts";
 import type { Fault, Strike } from "./faults/fault.ts";
@@ -25,13 +25,6 @@ export interface Case {
   readonly topology: Topology;
   /** In the order of `faults`, so that certificates are issued before their files are damaged. */
   readonly strikes: readonly ChosenFault[];
-}
-
-/** Returns a function that picks an element, and depends only on the seed and the number of earlier calls. */
-function createPicker(seed: number): <T>(items: readonly T[]) => T {
-  let calls = 0;
-  return (items) =>
-    items[createHash("sha256").update(`${seed} ${calls++}`).digest().readUInt32BE() % items.length]!;
 }
 
 export function listStrikes(fault: Fault, { nodes }: Topology): readonly ChosenFault[] {

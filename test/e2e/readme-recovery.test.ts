@@ -19,7 +19,7 @@ function startAsOps(cluster: Cluster, command: string, options: CommandOptions =
   // An interactive shell passes the hangup on to its jobs.
   return startCommand([...ssh, `cd perennial && TERM=dumb bash -ic '${command}; exit $? 2>&-'`], {
     ...options,
-    answer: { prompt: /Run this plan\?[^\n]*: $/, text: "yes\n" },
+    answer: (output) => (/Run this plan\?[^\n]*: $/.test(output) ? "yes\n" : undefined),
   });
 }
 

@@ -2,6 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { locateProgram } from "../../../scripts/programs.mjs";
+import type { Site } from "../sites/generate.ts";
 import { type Hosts, readSetting, startHosts } from "./hosts.ts";
 import { type LoadEvent, type LoadReport, summarizeLoad } from "./load-report.ts";
 import { type CommandOptions, requireSuccess } from "./process.ts";
@@ -17,6 +18,8 @@ export interface ClusterOptions {
   readonly isProduction?: boolean;
   /** Creates a single node without `controlPlaneEndpoint`, and the spare host w1. */
   readonly isStandalone?: boolean;
+  /** The properties of a company's site. */
+  readonly site?: Pick<Site, "endpoint" | "network" | "access" | "host" | "api">;
   /** Names what the caller adds to the cluster, so that it is shared only with callers that add the same. */
   readonly addOn?: string;
   /** The directory of the Kubernetes binaries. The default is KUBEBUILDER_ASSETS, or else the fetched version. */
@@ -52,12 +55,20 @@ export interface Cluster extends Hosts {
 /** Creates a cluster; see `startHosts` for its lifetime. */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   const { masters = 3, workers = 1, binaries = locateProgram("kubernetes") ?? "", share = "" } = options;
-  const { layout = "kubeadm", isProduction = false, addOn = "" } = options;
+  const { layout = "kubeadm", isProduction = false, addOn = "", site } = options;
   const hosts = await startHosts("ha.sh", {
     ADD_ON: addOn,
     HA_CONTAINERD: process.env["HA_CONTAINERD"] ?? "1",
     HA_LAYOUT: layout,
-    ...(isProduction && { HA_PRODUCTION: "1", HA_COREDNS: locateProgram("coredns") ?? "" }),
+    HA_COREDNS: locateProgram("coredns") ?? "",
+    ...(isProduction && { HA_PRODUCTION: "1" }),
+    ...(site && {
+      HA_ENDPOINT: site.endpoint,
+      HA_NETWORK: site.network,
+      HA_ACCESS: site.access,
+      HA_HOST: site.host,
+      HA_API: site.api,
+    }),
     ...(options.isStandalone === true && { HA_STANDALONE: "1" }),
     MASTERS: String(masters),
     WORKERS: String(workers),

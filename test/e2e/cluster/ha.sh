@@ -7,17 +7,20 @@ SELF=$(readlink -f "${BASH_SOURCE[0]}")
 HERE=$(dirname "$SELF")
 WORK=$(readlink -m "${HA_DIR:-/tmp/ha-rig}")
 SUBNET=10.78.0
-GATEWAY=$SUBNET.10 # also the address of the load balancer
-NAME_SERVER=10.96.0.10
 REGISTRY=rig.invalid
 KUBE=etc/kubernetes
 
 . "$HERE/lib/common.sh"
+. "$HERE/lib/network.sh"
 . "$HERE/lib/hosts.sh"
 . "$HERE/lib/harden.sh"
 . "$HERE/lib/latency.sh"
 . "$HERE/lib/programs.sh"
 . "$HERE/lib/saved.sh"
+. "$HERE/site/options.sh"
+. "$HERE/site/access.sh"
+. "$HERE/site/host.sh"
+. "$HERE/site/api.sh"
 . "$HERE/kubeadm/kubespray.sh"
 . "$HERE/kubeadm/layout.sh"
 . "$HERE/kubeadm/clients.sh"
@@ -45,7 +48,7 @@ usage() {
 Usage: ha.sh COMMAND
   up                              Create the cluster in HA_DIR, or restore it from HA_SAVED
   expire [-soon] [-ca] [-reboot]  Let its certificates expire
-  harden                          Give operators only the user ops, with sudo and without SSH forwarding
+  harden [-password]              Give operators only the user ops, with sudo and without SSH forwarding
   rotate                          Replace all keys by hand, with openssl and kubectl
   latency MILLISECONDS            Give the SSH connections of cluster.yaml this round-trip time
   fill MIB                        Store Helm releases of this total size in etcd
@@ -69,7 +72,8 @@ TEXT
 
 [ "${BASH_SOURCE[0]}" = "$0" ] || return 0 # sourced for its functions
 
-! is_systemd || [[ ! ${1:-} =~ ^(rotate|address|join|endpoint|load)$ ]] || die "$1 does not support HA_LAYOUT=systemd"
+! is_systemd || [[ ! ${1:-} =~ ^(rotate|address|join|endpoint)$ ]] || die "$1 does not support HA_LAYOUT=systemd"
+[[ $NETWORK = ipv4 || ${1:-} != address ]] || die "address requires HA_NETWORK=ipv4"
 
 case ${1:-} in
   up) up ;;
@@ -83,7 +87,7 @@ case ${1:-} in
   latency) require_running && "$@" ;;
   fill) require_running && exec_tool fill "$WORK/kubeconfig" "${2:?}" ;;
   etcdctl) require_running && etcd_client "${@:2}" ;;
-  observe) require_running && exec_tool observe "$WORK/kubeconfig" "https://$(host_address m1):6443" ;;
+  observe) require_running && exec_tool observe "$WORK/kubeconfig" "https://$(url_host m1):6443" ;;
   _network) run_network ;;
   _host) boot_host "$2" ;;
   *) usage ;;

@@ -11,8 +11,8 @@ export interface CommandResult {
 
 export interface CommandOptions {
   readonly input?: string | Uint8Array;
-  /** Keeps the input open, and types `text` whenever the output ends with `prompt`. sudo discards what is typed earlier. */
-  readonly answer?: { readonly prompt: RegExp; readonly text: string };
+  /** Keeps the input open, and types the result whenever the output grows. sudo discards what is typed before a prompt. */
+  readonly answer?: (output: string) => string | undefined;
   /** Added to the environment of this process. */
   readonly env?: Readonly<Record<string, string>>;
   /** Called with every complete line of stdout. */
@@ -33,7 +33,8 @@ export function startCommand(argv: readonly string[], options: CommandOptions = 
   let [out, err, lineStart] = ["", "", 0];
   child.stdout.setEncoding("utf8").on("data", (text: string) => {
     out += text;
-    if (options.answer?.prompt.test(out)) child.stdin.write(options.answer.text);
+    const typed = options.answer?.(out);
+    if (typed !== undefined) child.stdin.write(typed);
     for (let end = out.indexOf("\n", lineStart); end >= 0; end = out.indexOf("\n", lineStart)) {
       options.onLine?.(out.slice(lineStart, end));
       lineStart = end + 1;

@@ -15,6 +15,7 @@ TEMPLATES=var/lib/transwarp-manager/master/content/meta/services/TOS/tos-2.1/tem
 MANAGER_CONFIG=etc/transwarp-manager/master
 
 . "$HERE/lib/common.sh"
+. "$HERE/lib/network.sh"
 . "$HERE/lib/hosts.sh"
 . "$HERE/lib/programs.sh"
 . "$HERE/tos/nodes.sh"

@@ -45,7 +45,7 @@ kubeconfigs_work() {
   for file in "${files[@]}"; do
     client_certificate "$1" "$file" | verifies_in_30_days <(kubeconfig_data certificate-authority "$file") ||
       fail "$file does not verify in 30 days" || return 1
-    on "$1" timeout 10 kubectl --kubeconfig "${file#"$WORK/$1"}" get --raw /api || fail "$file is rejected" || return 1
+    on "$1" 'no_proxy=*' timeout 10 kubectl --kubeconfig "${file#"$WORK/$1"}" get --raw /api || fail "$file is rejected" || return 1
   done
 }
 

@@ -18,7 +18,10 @@ pem_bodies() {
   } | sed 's/\\\+n//g' | tr -d ' \n' | grep -oE -e '-----[A-Za-z0-9+/=]{100,}' | tr -d - | sort -u
 }
 
-# lacks_key MODULUS LOCATION: checks stdin. Certificates, public keys and private keys all contain the modulus.
+# Prints bytes of an RSA modulus or an ECDSA point in hexadecimal. Certificates, public keys and private keys all contain them.
+key_bytes() { openssl pkey -pubout -outform DER -in "$1" | tail -c 64 | head -c 56 | basenc --base16 -w0; }
+
+# lacks_key KEY_BYTES LOCATION: checks stdin.
 lacks_key() {
   local body
   for body in $(pem_bodies); do
@@ -26,10 +29,10 @@ lacks_key() {
   done
 }
 
-# files_lack_key HOST MODULUS
+# files_lack_key HOST KEY_BYTES
 files_lack_key() {
   local name text files
-  files=$(on "$1" "grep -rlIE -e '-----BEGIN|LS0tLS1CRUdJT' /$KUBE /root/.kube/config /var/lib/kubelet 2>/dev/null |
+  files=$(on "$1" "grep -rlIE -e '-----BEGIN|LS0tLS1CRUdJT' /$KUBE /root/.kube/config /{var/lib,data}/kubelet 2>/dev/null |
     while read -r file; do echo \$file \$(tr '\n' ' ' <\$file); done") || return 1
   while read -r name text; do lacks_key "$2" "$1:$name" <<<"$text" || return 1; done <<<"$files"
 }
@@ -41,7 +44,7 @@ api_lacks_key() {
   while read -r name text; do lacks_key "$1" "$name" <<<"$text" || return 1; done < <(grep -E 'BEGIN|LS0t' <<<"$objects")
 }
 
-# client_lacks_key APP MODULUS
+# client_lacks_key APP KEY_BYTES
 client_lacks_key() {
   local ca
   ca=$(query_client "$1" ca) && lacks_key "$2" "the process of $1" <<<"$ca"
@@ -71,20 +74,21 @@ accepts() {
   local identity=()
   [ -z "$3" ] || identity=(-cert "/usr/local/probe/$3.crt" -key "/usr/local/probe/$3.key")
   printf 'GET /%s HTTP/1.0\r\n%b\r\n' "${2#*/}" "${4:-}" |
-    on "$1" timeout 10 openssl s_client -quiet -connect "${2%%/*}" "${identity[@]}" 2>/dev/null | head -1 | grep -q ' 200 '
+    on "$1" timeout 10 openssl s_client -quiet -connect "'${2%%/*}'" "${identity[@]}" 2>/dev/null | head -1 | grep -q ' 200 '
 }
 
 # rejects_old_probe HOST URLS [HEADERS]: also requires that the new probe is accepted, so that a dead server does not pass.
 rejects_old_probe() {
-  local url
-  for url in ${2//HOST/$1}; do
+  local url urls
+  read -ra urls <<<"${2//HOST/$(url_host "$1")}"
+  for url in "${urls[@]}"; do
     accepts "$1" "$url" new "${3:-}" || fail "$1: $url rejects the new certificate" || return 1
     ! accepts "$1" "$url" old "${3:-}" || fail "$1: $url accepts the old certificate" || return 1
   done
 }
 
 # accepts_token HOST TOKEN
-accepts_token() { accepts "$1" "$1:6443/api" '' "Authorization: Bearer $2\r\n"; }
+accepts_token() { accepts "$1" "$(url_host "$1"):6443/api" '' "Authorization: Bearer $2\r\n"; }
 
 rejects_old_token() {
   api_is_ready "$1" || return 1
@@ -105,16 +109,16 @@ has_no_chain() {
   local count
   [ "$(grep -c 'BEGIN CERTIFICATE' "$(stored "$1" "$2")")" = 1 ] || fail "$1: $2 has a chain" || return 1
   [ -n "${3:-}" ] || return 0
-  count=$(on "$1" timeout 5 openssl s_client -showcerts -connect "$1:$3" 2>/dev/null | grep -c 'BEGIN CERTIFICATE') || true
+  count=$(on "$1" timeout 5 openssl s_client -showcerts -connect "'$(url_host "$1"):$3'" 2>/dev/null | grep -c 'BEGIN CERTIFICATE') || true
   [ "$count" = 1 ] || fail "$1:$3 presents $count certificates"
 }
 
 prove_rotation() {
-  local modulus verifiers="HOST:6443/api 127.0.0.1:10257/metrics"
-  modulus=$(openssl rsa -noout -modulus -in "$(marked m1 "$(key_path "$1").key")" | cut -d= -f2)
+  local old_key verifiers="HOST:6443/api 127.0.0.1:10257/metrics"
+  old_key=$(key_bytes "$(marked m1 "$(key_path "$1").key")")
   check "$1: the key is new" key_is_replaced "$1"
-  check "$1: no file of a node or of a pod's volume contains the old key" each "$NODES" files_lack_key "$modulus"
-  check "$1: no ConfigMap, Secret or caBundle contains the old key" api_lacks_key "$modulus"
+  check "$1: no file of a node or of a pod's volume contains the old key" each "$NODES" files_lack_key "$old_key"
+  check "$1: no ConfigMap, Secret or caBundle contains the old key" api_lacks_key "$old_key"
   case $1 in
     ca)
       # Kubernetes 1.20 reloads its certificate once a minute.
@@ -124,7 +128,7 @@ prove_rotation() {
         each "$CONTROL" rejects_old_probe "$verifiers 127.0.0.1:10259/metrics"
       check "ca: kubelets reject an old administrator" each "$NODES" rejects_old_probe HOST:10250/pods
       check "ca: kubelets have started since kubelet.conf changed" each "$NODES" kubelet_is_newer_than_kubeconfig
-      check "ca: running in-cluster clients do not trust the old key" each "client legacy" client_lacks_key "$modulus"
+      check "ca: running in-cluster clients do not trust the old key" each "client legacy" client_lacks_key "$old_key"
       ;;
     etcd-ca)
       check "etcd-ca: the cross-signed certificate is gone" each "$CONTROL" has_no_chain etcd/server.crt 2379
@@ -136,7 +140,7 @@ prove_rotation() {
       check "front-proxy-ca: the cross-signed certificate is gone" each "$CONTROL" has_no_chain front-proxy-client.crt
       issue_probes front-proxy-ca /CN=front-proxy-client
       check "front-proxy-ca: API servers, controller-managers and the aggregated API reject an old proxy" \
-        each "$CONTROL" rejects_old_probe "$verifiers 10.96.0.20:443/apis/rig.example/v1" 'X-Remote-User: admin\r\nX-Remote-Group: system:masters\r\n'
+        each "$CONTROL" rejects_old_probe "$verifiers $(bracket "$(service_address 20)"):443/apis/rig.example/v1" 'X-Remote-User: admin\r\nX-Remote-Group: system:masters\r\n'
       ;;
     sa)
       check "sa: every API server rejects an old token" each "$CONTROL" rejects_old_token

@@ -7,7 +7,7 @@
 serves_file() {
   local served identity=()
   [[ $2 != 23* ]] || identity=(-cert "/$(pki_path "$1" etcd/peer.crt)" -key "/$(pki_path "$1" etcd/peer.key)")
-  served=$(on "$1" timeout 5 openssl s_client -connect "$1:$2" "${identity[@]}" 2>/dev/null | openssl x509) ||
+  served=$(on "$1" timeout 5 openssl s_client -connect "'$(url_host "$1"):$2'" "${identity[@]}" 2>/dev/null | openssl x509) ||
     fail "$1:$2 does not respond" || return 1
   [ "$served" = "$(openssl x509 -in "$(stored "$1" "$3")")" ] || fail "$1:$2 serves another certificate" || return 1
   openssl x509 -noout -checkend 0 <<<"$served" || fail "$1:$2 serves an expired certificate"
@@ -32,7 +32,7 @@ started_after_files() {
 # start_time HOST COMPONENT
 start_time() {
   if is_systemd || { [ "$2" = etcd ] && is_kubespray; }; then
-    on "$1" systemctl show --value -p ExecMainStartTimestamp "$2"
+    on "$1" TZ=UTC systemctl show --value -p ExecMainStartTimestamp "$2"
   else
     kube -n kube-system get pod "$2-$1" -o jsonpath='{.status.containerStatuses[0].state.running.startedAt}'
   fi
@@ -94,7 +94,7 @@ new_pod_runs() {
 }
 
 # reaches_service HOST ADDRESS
-reaches_service() { on "$1" timeout 2 openssl s_client -connect "$2:443" | grep -q 'BEGIN CERT' || fail "unreachable from $1"; }
+reaches_service() { on "$1" timeout 2 openssl s_client -connect "'$(bracket "$2"):443'" | grep -q 'BEGIN CERT' || fail "unreachable from $1"; }
 
 new_service_works() {
   local address

@@ -5,11 +5,11 @@
 kube() { net timeout "${LIMIT:-20}" "$WORK/local/bin/kubectl" --kubeconfig "$WORK/kubeconfig" --cache-dir "$WORK/cache" "$@"; }
 
 # kube_at HOST ARG...: uses the API server of that host.
-kube_at() { kube --server "https://$(host_address "$1"):6443" "${@:2}"; }
+kube_at() { kube --server "https://$(url_host "$1"):6443" "${@:2}"; }
 
 etcd_endpoints() {
   local host endpoints=
-  for host in $CONTROL; do endpoints+=,https://$(host_address "$host"):2379; done
+  for host in $CONTROL; do endpoints+=,https://$(url_host "$host"):2379; done
   echo "${endpoints#,}"
 }
 
@@ -22,7 +22,12 @@ etcd_client() {
 run_load() {
   local host servers=()
   for host in $CONTROL; do servers+=("$host=$(host_address "$host")"); done
-  [ ! -f "$WORK/endpoint" ] || export HA_ENDPOINT=$GATEWAY
+  if has_kube_lb; then
+    NETWORK_PID=$(host_pid "${NODES##* }")
+    export LOAD_ADDRESS=127.0.0.1
+  elif [ -f "$WORK/endpoint" ]; then
+    export LOAD_ADDRESS=$GATEWAY
+  fi
   exec_tool load "$WORK/kubeconfig" "$1" "$(stored m1 etcd/healthcheck-client.crt)" "$(stored m1 etcd/healthcheck-client.key)" "${servers[@]}"
 }
 

@@ -1,11 +1,39 @@
 # shellcheck shell=bash
 # `endpoint KIND`: changes how clients reach the API of a running cluster. The writers of `load` always use GATEWAY.
 
-ROUTER=$SUBNET.1 # the bridge's address while a node has GATEWAY
+ENDPOINT_NAME=api.corp.example
+
+# Prints the host of the server in the kubeconfigs of a new cluster.
+endpoint_host() {
+  case $ENDPOINT in
+    dns) echo "$ENDPOINT_NAME" ;;
+    none) url_host m1 ;;
+    *) url_host lb ;;
+  esac
+}
+
+# A name server next to haproxy resolves the name. No hosts file has it.
+write_dns_config() {
+  cp "$HA_COREDNS" coredns
+  echo "nameserver $GATEWAY" >resolv.conf
+  cat >Corefile <<TEXT
+$ENDPOINT_NAME {
+  hosts /dev/null {
+    $GATEWAY $ENDPOINT_NAME
+  }
+}
+. {
+  template ANY ANY {
+    rcode NXDOMAIN
+  }
+}
+TEXT
+}
 
 endpoint() {
   local current=haproxy
   [[ ${1:-} =~ ^(haproxy|kube-vip|keepalived|nginx)$ ]] || usage
+  [[ ! $ENDPOINT =~ ^(dns|none)$ ]] || die "endpoint does not support HA_ENDPOINT=$ENDPOINT"
   [ ! -f "$WORK/endpoint" ] || current=$(cat "$WORK/endpoint")
   [ "$current" != "$1" ] || return 0
   "remove_${current/-/_}"
@@ -13,14 +41,14 @@ endpoint() {
   "add_${1/-/_}"
   wait_for "$1 leads to the API" 90 endpoint_responds
   # Their connections to the previous holder of the address would hang.
-  in_parallel "$NODES" on "ss -tnK dst $GATEWAY:6443 >/dev/null; ip neigh flush $GATEWAY"
+  in_parallel "$NODES" on "ss -tnK dst '$(url_host lb):6443' >/dev/null; ip neigh flush $GATEWAY"
   wait_for "the cluster is healthy" 120 cluster_is_healthy
   mark
 }
 
 endpoint_responds() { net ip neigh flush "$GATEWAY" && LIMIT=3 kube_at lb get --raw /readyz; }
 
-set_bridge_address() { net sh -c "ip -4 address flush dev br0 && ip address add $1/24 dev br0"; }
+set_bridge_address() { net sh -c "ip -$(by_family '' 4 6) address flush dev br0 scope global && ip address add $(with_prefix "$1") dev br0"; }
 add_haproxy() { set_bridge_address "$GATEWAY"; }
 remove_haproxy() { set_bridge_address "$ROUTER"; }
 
@@ -50,7 +78,7 @@ spec:
     image: $REGISTRY/kube-vip:v1.0.0
     command: [ha-tool, vip]
     env:
-    - {name: address, value: $GATEWAY}
+    - {name: address, value: "$GATEWAY"}
     - {name: cp_enable, value: "true"}
     - {name: vip_arp, value: "true"}
     - {name: vip_leaderelection, value: "true"}
@@ -95,7 +123,7 @@ add_nginx() {
   local host
   [[ $NODES = *w1* ]] || die "nginx requires a worker"
   in_parallel "${NODES#"$CONTROL"}" start_nginx
-  for host in $CONTROL; do set_server "$host" "$(host_address "$host")"; done
+  for host in $CONTROL; do set_server "$host" "$(url_host "$host")"; done
 }
 
 start_nginx() {
@@ -109,10 +137,11 @@ events {}
 stream {
   upstream kube_apiserver {
     least_conn;
-$(for host in $CONTROL; do echo "    server $(host_address "$host"):6443;"; done)
+$(for host in $CONTROL; do echo "    server $(url_host "$host"):6443;"; done)
   }
   server {
     listen 6443;
+$(has_primary_ipv4 || echo '    listen [::]:6443;')
     proxy_pass kube_apiserver;
     proxy_timeout 10m;
     proxy_connect_timeout 1s;
@@ -120,7 +149,8 @@ $(for host in $CONTROL; do echo "    server $(host_address "$host"):6443;"; done
 }
 TEXT
   # Clients outside the nodes use the proxy of w1.
-  [ "$1" != w1 ] || settings=("ExecStartPre=/bin/ip address add $GATEWAY dev eth0" "ExecStopPost=/bin/ip address del $GATEWAY/32 dev eth0")
+  [ "$1" != w1 ] || settings=("ExecStartPre=/bin/ip address add $GATEWAY dev eth0 preferred_lft 0"
+    "ExecStopPost=/bin/ip address del $GATEWAY/$(by_family '' 32 128) dev eth0")
   start_unit "$1" nginx 'ExecStart=/usr/sbin/nginx -e stderr -c /etc/nginx.conf' "${settings[@]}"
   # kubeadm's certificate has this name, but not localhost.
   echo 127.0.0.1 kubernetes >>"$WORK/$1/etc/hosts"
@@ -129,7 +159,7 @@ TEXT
 
 remove_nginx() {
   in_parallel "${NODES#"$CONTROL"}" on systemctl -q disable --now nginx
-  in_parallel "$NODES" set_server "$GATEWAY"
+  in_parallel "$NODES" set_server "$(url_host lb)"
 }
 
 # set_server HOST ADDRESS: changes the kubeconfigs of the kubelet and the administrator.

@@ -28,20 +28,20 @@ RestartSec=10s
 TEXT
   cat >"$1/$KUBE/kubelet.env" <<TEXT
 KUBE_LOG_LEVEL="--v=2"
-KUBELET_ADDRESS="--node-ip=$(host_address "$1")"
+KUBELET_ADDRESS="--node-ip=$(node_addresses "$1")"
 KUBELET_HOSTNAME="--hostname-override=$1"
 KUBELET_ARGS="--bootstrap-kubeconfig=/$KUBE/bootstrap-kubelet.conf \\
 --config=/$KUBE/kubelet-config.yaml \\
 --kubeconfig=/$KUBE/kubelet.conf \\
- "
+$({ runtime_flags && site_kubelet_flags "$1" | grep -v node-ip; } | xargs) "
 TEXT
   cat >"$1/$KUBE/kubelet-config.yaml" <<YAML
 $(kubelet_config)
-containerRuntimeEndpoint: $CRI_SOCKET
+$(runtime_setting)
 staticPodPath: /$KUBE/manifests
 authentication: {x509: {clientCAFile: /$KUBE/ssl/ca.crt}}
 clusterDomain: cluster.local
-clusterDNS: [$NAME_SERVER]
+clusterDNS: ["$NAME_SERVER"]
 rotateCertificates: true
 YAML
   ! is_control_plane "$1" || write_etcd_service "$1"
@@ -51,14 +51,14 @@ etcd_member() { echo "etcd${1#m}"; }
 
 write_etcd_service() {
   local host members='' address
-  address=$(host_address "$1")
-  for host in $CONTROL; do members+=,$(etcd_member "$host")=https://$(host_address "$host"):2380; done
+  address=$(url_host "$1")
+  for host in $CONTROL; do members+=,$(etcd_member "$host")=https://$(url_host "$host"):2380; done
   echo "etcd:*:$ETCD_UID:$ETCD_UID::/:/bin/false" >>"$1/etc/passwd"
   printf '%s\n' '[Service]' Type=notify User=root EnvironmentFile=/etc/etcd.env ExecStart=/usr/local/bin/etcd NotifyAccess=all \
     Restart=always RestartSec=10s >"$1/etc/systemd/system/etcd.service"
   cat >"$1/etc/etcd.env" <<TEXT
 ETCD_NAME=$(etcd_member "$1")
-ETCD_DATA_DIR=/var/lib/etcd
+ETCD_DATA_DIR=$(data_directory etcd)
 ETCD_ADVERTISE_CLIENT_URLS=https://$address:2379
 ETCD_LISTEN_CLIENT_URLS=https://$address:2379,https://127.0.0.1:2379
 ETCD_INITIAL_ADVERTISE_PEER_URLS=https://$address:2380
@@ -86,12 +86,14 @@ TEXT
 # Issues the certificates of all hosts on m1. Each has the names of all members and both usages.
 create_etcd_certificates() {
   local host kind names=DNS:localhost,DNS:etcd.kube-system.svc.cluster.local,IP:127.0.0.1,IP:::1 ssl=$WORK/m1/$ETCD_SSL
+  local new_key=(-newkey rsa:2048)
+  ! has_ecdsa_keys || new_key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256)
   for host in $CONTROL; do names+=,DNS:$host,IP:$(host_address "$host"); done
   mkdir -p "$ssl"
-  openssl req -x509 -newkey rsa:2048 -nodes -days 36500 -subj /CN=etcd-ca -keyout "$ssl/ca-key.pem" -out "$ssl/ca.pem" 2>/dev/null
+  openssl req -x509 "${new_key[@]}" -nodes -days 36500 -subj /CN=etcd-ca -keyout "$ssl/ca-key.pem" -out "$ssl/ca.pem" 2>/dev/null
   for host in $CONTROL; do
     for kind in member admin node; do
-      openssl req -newkey rsa:2048 -nodes -subj "/CN=etcd-$kind-$host" -keyout "$ssl/$kind-$host-key.pem" 2>/dev/null |
+      openssl req "${new_key[@]}" -nodes -subj "/CN=etcd-$kind-$host" -keyout "$ssl/$kind-$host-key.pem" 2>/dev/null |
         openssl x509 -req -days 36500 -CA "$ssl/ca.pem" -CAkey "$ssl/ca-key.pem" -out "$ssl/$kind-$host.pem" 2>/dev/null \
           -extfile <(printf '%s\n' extendedKeyUsage=clientAuth,serverAuth basicConstraints=CA:FALSE subjectKeyIdentifier=hash \
             authorityKeyIdentifier=keyid,issuer "subjectAltName=$names")

@@ -3,13 +3,17 @@
 
 host_number() {
   case $1 in
-    lb) echo "${GATEWAY##*.}" ;;
+    lb) echo "${GATEWAY##*[.:]}" ;;
+    jump) echo 200 ;;
     m*) echo $((20 + ${1#m})) ;;
     w*) echo $((100 + ${1#w})) ;;
   esac
 }
 
-start_network_services() { haproxy -db -f "$WORK/haproxy.cfg" >"$WORK/haproxy.log" 2>&1 & }
+start_network_services() {
+  haproxy -db -f "$WORK/haproxy.cfg" >"$WORK/haproxy.log" 2>&1 &
+  [ "$ENDPOINT" != dns ] || "$WORK/coredns" -conf "$WORK/Corefile" >"$WORK/coredns.log" 2>&1 &
+}
 
 write_haproxy_config() {
   local host
@@ -26,12 +30,11 @@ defaults
   timeout client 1h
   timeout server 1h
 listen api
-  bind :6443
+  bind $(by_family '' :6443 :::6443)
   balance roundrobin
 TEXT
-  # kubeasz's API servers reject anonymous requests.
-  is_systemd || echo '  option httpchk GET /readyz'
-  for host in $CONTROL; do echo "  server $host $(host_address "$host"):6443 check check-ssl verify none"; done
+  rejects_anonymous || echo '  option httpchk GET /readyz'
+  for host in $CONTROL; do echo "  server $host $(url_host "$host"):6443 check check-ssl verify none"; done
 }
 
 # The kubelet's unit matches that of the kubeadm packages.
@@ -46,30 +49,41 @@ write_node_units() {
 Environment="KUBELET_KUBECONFIG_ARGS=--bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf --kubeconfig=/etc/kubernetes/kubelet.conf"
 Environment="KUBELET_CONFIG_ARGS=--config=/var/lib/kubelet/config.yaml"
 EnvironmentFile=-/var/lib/kubelet/kubeadm-flags.env
+EnvironmentFile=-/etc/default/kubelet
 ExecStart=
-ExecStart=/usr/local/bin/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELET_KUBEADM_ARGS
+ExecStart=/usr/local/bin/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELET_KUBEADM_ARGS $KUBELET_EXTRA_ARGS
 TEXT
 }
 
 create_node() {
+  local family flags ranges='' routes=''
   create_root "$1" containerd.service kubelet.service
+  restrict_ssh "$1"
+  customize_host "$1"
   mkdir -p "$1"/{etc/containerd,etc/cni/net.d,"$KUBE/manifests"}
   # containerd 2 converts this format when it starts.
   cat >"$1/etc/containerd/config.toml" <<TEXT
 version = 2
+root = "$(data_directory containerd)"
 [plugins."io.containerd.grpc.v1.cri"]
 sandbox_image = "$REGISTRY/tool:1"
 restrict_oom_score_adj = true
 disable_apparmor = true
 cni = {bin_dir = "/usr/lib/cni", conf_dir = "/etc/cni/net.d"}
 TEXT
+  for family in $(families); do
+    ranges+=", [{\"subnet\": \"$(pod_subnet "$1" "$family")\"}]"
+    routes+=", {\"dst\": \"$(by_family "$family" 0.0.0.0/0 ::/0)\"}"
+  done
   cat >"$1/etc/cni/net.d/10-pods.conflist" <<TEXT
 {
   "cniVersion": "0.4.0",
   "name": "pods",
-  "plugins": [{"type": "ptp", "ipam": {"type": "host-local", "subnet": "$(pod_subnet "$1")", "routes": [{"dst": "0.0.0.0/0"}]}}]
+  "plugins": [{"type": "ptp", "ipam": {"type": "host-local", "ranges": [${ranges#, }], "routes": [${routes#, }]}}]
 }
 TEXT
+  flags=$(site_kubelet_flags "$1" | xargs)
+  [[ $LAYOUT != kubeadm || -z $flags ]] || install -Dm 644 /dev/stdin "$1/etc/default/kubelet" <<<"KUBELET_EXTRA_ARGS=$flags"
   ! is_kubespray || create_kubespray_node "$1"
   ! is_systemd || create_systemd_node "$1"
 }

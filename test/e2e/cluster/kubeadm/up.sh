@@ -4,7 +4,7 @@
 CRI_SOCKET=unix:///run/containerd/containerd.sock
 
 up() {
-  local saved
+  local saved=
   find_kubernetes
   [[ ${MASTERS:-3} =~ ^[1-9]$ && ${WORKERS:-1} =~ ^[0-9]$ ]] || die "MASTERS must be 1 to 9, and WORKERS 0 to 9"
   CONTROL=$(seq -f m%g "${MASTERS:-3}" | xargs)
@@ -18,11 +18,13 @@ up() {
   [[ ${HA_CONTAINERD:-1} =~ ^[12]$ ]] || die "HA_CONTAINERD must be 1 or 2"
   [[ -z $PRODUCTION || (($NODES = *w2* || $SPARE) && $MINOR -ge 29) ]] ||
     die "HA_PRODUCTION requires WORKERS=2 or HA_STANDALONE, and Kubernetes 1.29 or later"
+  select_site
 
-  saved=$(saved_directory "$VERSION $NODES $SHARE $LAYOUT $PRODUCTION $SPARE ${HA_CONTAINERD:-1}")
+  ! is_plain_site || saved=$(saved_directory "$VERSION $NODES $SHARE $LAYOUT $PRODUCTION $SPARE ${HA_CONTAINERD:-1}")
   if [ -d "$saved" ]; then restore_cluster "$saved"; else create_cluster; fi
   wait_for "the cluster is healthy" 240 cluster_is_healthy
   [ -z "$saved" ] || [ -d "$saved" ] || save_hosts "$saved"
+  complete_site
   mark
   echo "The cluster is up. Try: ha.sh ssh m1 kubectl get nodes; perennial -f $WORK/cluster.yaml"
 }
@@ -43,9 +45,12 @@ create_cluster() {
   save_settings
   write_node_units
   write_haproxy_config >haproxy.cfg
+  [ "$ENDPOINT" != dns ] || write_dns_config
   write_cluster_file ha
   ln -s "m1/$(pki_path m1 admin.conf)" kubeconfig
   for host in $NODES $SPARE; do create_node "$host"; done
+  [ -z "$JUMP" ] || create_jump_host
+  [ "$API_KIND" != encrypted ] || write_encryption_config
   ! is_kubespray || create_etcd_certificates
   ! is_systemd || create_systemd_certificates
   start_hosts
@@ -54,7 +59,8 @@ create_cluster() {
   rm -r local/images
 
   if is_systemd; then install_with_systemd; else install_with_kubeadm; fi
-  wait_for "the workload is applied" 60 kube apply -f "$HERE/kubeadm/workload.yaml"
+  sed "s/10.96.0.20/'$(service_address 20)'/" "$HERE/kubeadm/workload.yaml" >workload.yaml
+  wait_for "the workload is applied" 60 kube apply -f workload.yaml
   [ -z "$PRODUCTION" ] || deploy_production
 }
 
@@ -67,6 +73,7 @@ install_with_kubeadm() {
   # Before 1.29, etcd briefly loses its quorum when the second member joins, which can leave the first API server with dead watches.
   [ "$MINOR" -ge 29 ] || [ "$CONTROL" = m1 ] || restart_containers m1 kube-apiserver
   for host in $CONTROL; do cp "$host/$KUBE/admin.conf" "$host/root/.kube/config"; done
+  [ "$API_KIND" != encrypted ] || harden_api_servers
 }
 
 init_first_node() {
@@ -83,10 +90,9 @@ init_first_node() {
 
 # join_node HOST [CERTIFICATE_KEY]
 join_node() {
-  local role=() endpoint=lb
-  [ -z "$SPARE" ] || endpoint=m1
+  local role=()
   ! is_control_plane "$1" || role=(--control-plane --certificate-key "$2")
-  run_kubeadm "$1" join "$(host_address $endpoint):6443" --token "$TOKEN" --skip-phases=preflight --cri-socket "$CRI_SOCKET" \
+  run_kubeadm "$1" join "$(endpoint_host):6443" --node-name "$1" --token "$TOKEN" --skip-phases=preflight --cri-socket "$CRI_SOCKET" \
     --discovery-token-ca-cert-hash "sha256:$(certificate_key_hash <"$PKI/ca.crt")" "${role[@]}"
   # kubeadm has rewritten etcd's CA file with the same content, which `prove` would take for a change.
   ! is_control_plane "$1" || ! is_kubespray || on "$1" systemctl restart etcd
@@ -94,7 +100,7 @@ join_node() {
 }
 
 run_kubeadm() {
-  on "$1" kubeadm "${@:2}" >>"$WORK/kubeadm.log" 2>&1 || die "kubeadm $2 failed on $1: $(tail -15 "$WORK/kubeadm.log")"
+  on "$1" env -u https_proxy -u HTTPS_PROXY -u no_proxy kubeadm "${@:2}" >>"$WORK/kubeadm.log" 2>&1 || die "kubeadm $2 failed on $1: $(tail -15 "$WORK/kubeadm.log")"
 }
 
 # kubeadm_config CERTIFICATE_KEY
@@ -106,15 +112,16 @@ apiVersion: $api
 kind: InitConfiguration
 bootstrapTokens: [{token: "$TOKEN"}]
 certificateKey: "$1"
-nodeRegistration: {criSocket: "$CRI_SOCKET"$taints}
+nodeRegistration: {name: m1, criSocket: "$CRI_SOCKET"$taints}
 ---
 apiVersion: $api
 kind: ClusterConfiguration
 kubernetesVersion: $VERSION
 imageRepository: $REGISTRY
-$([ "$SPARE" ] || echo "controlPlaneEndpoint: $GATEWAY:6443")
-networking: {podSubnet: 10.244.0.0/16}
-$(if is_kubespray; then kubespray_cluster_settings; else echo "etcd: {local: {imageTag: $ETCD_TAG}}"; fi)
+$([ "$ENDPOINT" = none ] || echo "controlPlaneEndpoint: '$(endpoint_host):6443'")
+networking: {podSubnet: "$POD_RANGE", serviceSubnet: "$SERVICE_RANGE"}
+$(if is_kubespray; then kubespray_cluster_settings; else echo "etcd: {local: {imageTag: $ETCD_TAG, dataDir: $(data_directory etcd)}}"; fi)
+$(kubeadm_key_setting)
 ${PRODUCTION:+$(verify_kubelets_setting)}
 ---
 $(kubelet_config)
@@ -137,6 +144,10 @@ ${PRODUCTION:+serverTLSBootstrap: true}
 YAML
 }
 
+# Before 1.27, the container runtime is a flag of the kubelet. kubeadm passes it itself.
+runtime_flags() { [ "$MINOR" -ge 27 ] || printf '%s\n' --container-runtime=remote "--container-runtime-endpoint=$CRI_SOCKET"; }
+runtime_setting() { [ "$MINOR" -lt 27 ] || echo "containerRuntimeEndpoint: $CRI_SOCKET"; }
+
 cluster_is_healthy() {
   each "$CONTROL" api_is_ready && client_works client && client_works legacy && each "$CONTROL" aggregated_api_responds &&
     system_pods_are_ready 0 && { [ -z "$PRODUCTION" ] || production_is_healthy; }
@@ -150,7 +161,7 @@ status() {
       "running: $(on "$host" ps -o comm= -C "$processes" | sort | xargs)"
     is_control_plane "$host" || continue
     echo "    API server until $(expiry_date "$(stored "$host" apiserver.crt)")," \
-      "readyz: $(net curl -sk --max-time 3 "https://$(host_address "$host"):6443/readyz" | tail -1)"
+      "readyz: $(net curl -sk --max-time 3 "https://$(url_host "$host"):6443/readyz" | tail -1)"
   done
   etcd_client --command-timeout=2s endpoint health 2>&1 | grep '^https' || true
   LIMIT=5 kube get nodes 2>&1 | grep -v '^E[0-9]' || true

@@ -6,12 +6,16 @@ DAY=86400
 export SSL_CERT_FILE=/dev/null
 
 # `up` saves these in $WORK/settings. NODES lists all nodes and CONTROL the control-plane nodes, separated by spaces.
-# SPARE is a host that has not joined the cluster.
+# SPARE is a host that has not joined the cluster, and JUMP is a jump host.
 NODES='' CONTROL='' VERSION='' MINOR='' TOKEN='' SHARE='' ETCD_TAG='' LAYOUT='' PRODUCTION='' SPARE=''
+JUMP='' NETWORK=ipv4 ENDPOINT='' ACCESS='' HOST_KIND='' API_KIND=''
 # shellcheck source=/dev/null
 [ ! -f "$WORK/settings" ] || . "$WORK/settings"
 
-save_settings() { declare -p NODES CONTROL VERSION MINOR TOKEN SHARE ETCD_TAG LAYOUT PRODUCTION SPARE >"$WORK/settings"; }
+save_settings() {
+  declare -p NODES CONTROL VERSION MINOR TOKEN SHARE ETCD_TAG LAYOUT PRODUCTION SPARE JUMP NETWORK ENDPOINT ACCESS HOST_KIND API_KIND \
+    >"$WORK/settings"
+}
 
 die() {
   echo "error: $*" >&2

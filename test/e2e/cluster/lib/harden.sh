@@ -1,12 +1,25 @@
 # shellcheck shell=bash
 # Configures the hosts as hardening guides recommend. Operators have only the user ops. The harness still logs in as root.
 
+OPS_PASSWORD=night-shift-7
+
+# harden [-password]: with -password, sudo asks for OPS_PASSWORD.
 harden() {
+  [[ ${1:--password} = -password ]] || usage
   each "$NODES" harden_host
+  [ -z "${1:-}" ] || each "$NODES" require_sudo_password
   wait_for "ops can use sudo" 20 each "$NODES" can_use_sudo
 }
 
-can_use_sudo() { on -l ops "$1" sudo true; }
+can_use_sudo() { on -l ops "$1" sudo -S true <<<"$OPS_PASSWORD"; }
+
+require_sudo_password() {
+  local etc=$WORK/$1/etc
+  sed -i 's/^ops:\*:/ops:x:/' "$etc/passwd"
+  install -m 600 /dev/stdin "$etc/shadow" <<<"ops:$(openssl passwd -6 "$OPS_PASSWORD"):20000:0:99999:7:::"
+  sed -i '/^auth /s/pam_permit/pam_unix/' "$etc"/pam.d/sudo{,-i}
+  sed -i 's/NOPASSWD: //' "$etc/sudoers"
+}
 
 harden_host() {
   local root=$WORK/$1
@@ -21,7 +34,7 @@ harden_host() {
 
   printf '%s required pam_permit.so\n' auth account session | tee "$root/etc/pam.d/sudo-i" >"$root/etc/pam.d/sudo"
   printf '%s\n' 'Defaults env_reset,use_pty,umask=0077,secure_path="/sbin:/bin:/usr/sbin:/usr/bin"' \
-    'root,ops ALL=(ALL) NOPASSWD: ALL' >"$root/etc/sudoers"
+    'Defaults env_keep+="https_proxy HTTPS_PROXY no_proxy"' 'root,ops ALL=(ALL) NOPASSWD: ALL' >"$root/etc/sudoers"
   chmod 440 "$root/etc/sudoers"
 
   echo 'Authorized use only.' >"$root/etc/issue.net"

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Hosts made of namespaces. Each has its own root directory, systemd and sshd. All are attached to one bridge without an uplink.
+# Hosts made of namespaces. Each has its own root directory, systemd and sshd. network.sh connects them, without an uplink.
 # Everything runs in one outer PID namespace, so killing the process in $WORK/pid stops it all.
 #
 # The calling script defines:
@@ -9,14 +9,12 @@
 
 CONTROLLERS="cpu cpuacct cpuset memory devices freezer blkio pids systemd"
 
-host_address() { if [ -f "$WORK/$1.address" ]; then cat "$WORK/$1.address"; else echo "$SUBNET.$(host_number "$1")"; fi; }
+# The name of a node is that of its directory. With HA_HOST=names, the host name differs, and only the host name resolves.
+host_name() { if [[ $HOST_KIND = names && $1 != "$JUMP" ]]; then echo "vm-$(host_number "$1").corp.example"; else echo "$1"; fi; }
 
 # The environment is compared as well, because a process id can be reused.
 is_running() { [ -f "$WORK/pid" ] && grep -qszFx "HA_DIR=$WORK" "/proc/$(cat "$WORK/pid")/environ"; }
 require_running() { is_running || die "no cluster is running in $WORK; run '${SELF##*/} up' first"; }
-
-# net COMMAND...: runs a program of this machine in the hosts' network.
-net() { nsenter -t "$(cat "$WORK/pid")" -n env no_proxy='*' NO_PROXY='*' "$@"; }
 
 # on HOST COMMAND...
 on() { ssh -F "$WORK/ssh_config" "$@"; }
@@ -31,7 +29,7 @@ create_work_directory() {
   write_base_units
   ssh-keygen -qt ed25519 -N '' -f key
   ssh-keygen -qt ed25519 -N '' -f hostkey
-  for host in $NODES $SPARE; do echo "$host,$(host_address "$host") $(cut -d' ' -f1,2 hostkey.pub)"; done >known_hosts
+  for host in $NODES $SPARE; do echo "$(host_name "$host"),$(ssh_address "$host") $(cut -d' ' -f1,2 hostkey.pub)"; done >known_hosts
 }
 
 # Writes only the files that depend on the directory's path or on the caller.
@@ -67,7 +65,7 @@ write_base_units() {
 
 write_ssh_config() {
   local host
-  for host in $NODES $SPARE; do printf 'Host %s\n  HostName %s\n' "$host" "$(host_address "$host")"; done >ssh_config
+  for host in $NODES $SPARE; do printf 'Host %s\n  HostName %s\n' "$host" "$(ssh_address "$host")"; done >ssh_config
   cat >>ssh_config <<TEXT
 Host *
   User root
@@ -78,18 +76,22 @@ Host *
   KexAlgorithms curve25519-sha256
   ConnectTimeout 20
   LogLevel ERROR
-  ProxyCommand nsenter -t \$(cat $WORK/pid) -n socat - TCP:%h:%p,nodelay
+  ProxyCommand nsenter -t \$(cat $WORK/pid) -n socat - TCP:$(ssh_target),nodelay
 TEXT
 }
 
+# Prints the address and port for a ProxyCommand.
+ssh_target() { by_family '' %h:%p "'[%h]:%p'"; }
+
 # write_cluster_file NAME: writes the file for `perennial -f`. Hosts outside CONTROL are workers.
 write_cluster_file() {
-  local host roles config=ssh_config
+  local host address roles config=ssh_config
   [ ! -f ssh_config-latency ] || config=ssh_config-latency
   printf 'apiVersion: perennial/v1\nkind: Cluster\nname: %s\nssh: {config: %s}\nnodes:\n' "$1" "$config" >cluster.yaml
   for host in $NODES; do
+    address=$(host_address "$host")
     if is_control_plane "$host"; then roles=; else roles='roles: [worker], '; fi
-    echo "- {name: $host, address: $(host_address "$host"), ${roles}ssh: {host: $host}}" >>cluster.yaml
+    echo "- {name: $host, address: $(by_family '' "$address" "'$address'"), ${roles}ssh: {host: $host}}" >>cluster.yaml
   done
 }
 
@@ -115,10 +117,11 @@ create_root() {
   printf '%s\n' '[Journal]' ReadKMsg=no Audit= RuntimeMaxUse=100M >"$root/etc/systemd/journald.conf"
   openssl rand -hex 16 >"$root/etc/machine-id"
 
-  echo "$1" >"$root/etc/hostname"
-  : >"$root/etc/resolv.conf"
+  host_name "$1" >"$root/etc/hostname"
+  if [ -f "$WORK/resolv.conf" ]; then cp "$WORK/resolv.conf" "$root/etc/"; else : >"$root/etc/resolv.conf"; fi
   echo 127.0.0.1 localhost >"$root/etc/hosts"
-  for name in $NODES $SPARE; do echo "$(host_address "$name") $name"; done >>"$root/etc/hosts"
+  [[ $(families) != *6 ]] || echo ::1 localhost >>"$root/etc/hosts"
+  for name in $NODES $SPARE $JUMP; do echo "$(ssh_address "$name") $(host_name "$name")"; done >>"$root/etc/hosts"
 
   printf '%s\n' 'HostKey /etc/ssh/hostkey' 'PasswordAuthentication no' 'Subsystem sftp internal-sftp' >"$root/etc/ssh/sshd_config"
   # Every scenario with several nodes uses both routes to a listener: a forward and a relay.
@@ -152,8 +155,11 @@ destroy_hosts() {
 # Prints the path of the file that freezes and thaws all hosts.
 freezer() { echo "$(grep /freezer "$WORK/cgroups")/freezer.state"; }
 
+# Prints the process id of the host's systemd.
+host_pid() { head -1 "$(tail -1 "$WORK/cgroups")/$1/init.scope/cgroup.procs"; }
+
 # Kills the host's systemd, and with it all its processes. run_network boots the host again.
-cut_power() { kill -KILL "$(head -1 "$(tail -1 "$WORK/cgroups")/$1/init.scope/cgroup.procs")"; }
+cut_power() { kill -KILL "$(host_pid "$1")"; }
 
 create_cgroup() {
   local file
@@ -177,12 +183,9 @@ run_network() {
   mount --make-rprivate /
   mount -t proc proc /proc
   mount -t tmpfs tmpfs /run
-  ip link set lo up
-  ip link add br0 address 02:00:00:00:00:01 type bridge
-  ip addr add "$GATEWAY/24" dev br0
-  ip link set br0 up
+  create_bridges
   start_network_services
-  for host in $NODES $SPARE; do
+  for host in $NODES $SPARE $JUMP; do
     while :; do
       run_host "$host" || true
       sleep 1
@@ -194,17 +197,8 @@ run_network() {
 
 # Runs a host from power on to power off.
 run_host() {
-  local host=$1 other group
-  ip netns add "$host"
-  ip link add "v-$host" type veth peer name eth0 netns "$host"
-  ip link set "v-$host" master br0 up
-  ip -n "$host" link set eth0 address "$(printf 02:00:00:00:00:%02x "$(host_number "$host")")" up
-  ip -n "$host" link set lo up
-  ip -n "$host" addr add "$(host_address "$host")/24" dev eth0
-  ip -n "$host" route add default via "$GATEWAY"
-  for other in $NODES $SPARE; do
-    [ "$other" = "$host" ] || ip -n "$host" route add "$(pod_subnet "$other")" via "$(host_address "$other")"
-  done
+  local host=$1 group
+  connect_host "$host"
   (
     while read -r group; do
       create_cgroup "$group/$host"
@@ -212,16 +206,13 @@ run_host() {
     done <"$WORK/cgroups"
     exec ip netns exec "$host" unshare -m -p -u -i -C -f --kill-child "$SELF" _host "$host"
   )
-  ip link del "v-$host"
-  ip netns del "$host"
+  disconnect_host "$host"
   remove_cgroups "$host"
 }
 
-pod_subnet() { echo "10.244.$(host_number "$1").0/24"; }
-
 # Becomes the host's systemd, which sees no device, unit or writable kernel setting of this machine.
 boot_host() {
-  hostname "$1"
+  hostname "$(host_name "$1")"
   mount --make-rprivate /
   mount --bind "$WORK/$1" "$WORK/$1"
   cd "$WORK/$1" || exit

@@ -8,7 +8,7 @@ latency() {
   tool=$(tool_path)
   # ssh uses the first value of an option.
   {
-    [ "$1" = 0 ] || echo "ProxyCommand nsenter -t \$(cat $WORK/pid) -n $tool link %h:%p $1"
+    [ "$1" = 0 ] || echo "ProxyCommand nsenter -t \$(cat $WORK/pid) -n $tool link $(ssh_target) $1"
     echo "Include $WORK/ssh_config"
   } >"$WORK/ssh_config-latency"
   sed -i 's/config: ssh_config[a-z-]*/config: ssh_config-latency/' "$WORK/cluster.yaml"

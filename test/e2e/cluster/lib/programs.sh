@@ -53,7 +53,7 @@ tool_path() {
 # Replaces the shell with the tool, in the hosts' network, so that signals reach it.
 exec_tool() {
   local tool
-  tool=$(tool_path) && exec nsenter -t "$(cat "$WORK/pid")" -n "$tool" "$@"
+  tool=$(tool_path) && exec_in_network "$tool" "$@"
 }
 
 # build_image ARCHIVE NAME:TAG FILE...

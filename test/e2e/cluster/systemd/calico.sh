@@ -10,7 +10,7 @@ apiVersion: projectcalico.org/v3
 kind: CalicoAPIConfig
 spec:
   datastoreType: etcdv3
-  etcdEndpoints: $(etcd_endpoints)
+  etcdEndpoints: "$(etcd_endpoints)"
   etcdCACertFile: $SSL/ca.pem
   etcdCertFile: /$CALICO_SSL/calico.pem
   etcdKeyFile: /$CALICO_SSL/calico-key.pem

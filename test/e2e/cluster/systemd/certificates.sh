@@ -5,7 +5,9 @@
 CALICO_SSL=etc/calico/ssl
 
 create_systemd_certificates() (
-  local host name addresses=127.0.0.1 local_proxy=127.0.0.1
+  local host name addresses=127.0.0.1 server admin_server
+  server=$(endpoint_host) admin_server=$server
+  ! has_kube_lb || server=127.0.0.1 admin_server=$(url_host m1)
   set -o pipefail
   mkdir "$WORK/deploy"
   cd "$WORK/deploy" || exit
@@ -16,27 +18,29 @@ create_systemd_certificates() (
   "$(tool_path)" redate cas $((EPOCHSECONDS - 500 * DAY)) $((EPOCHSECONDS + 36000 * DAY)) ca.pem -- ca.pem
 
   cfssl_issue etcd etcd k8s "$addresses"
-  cfssl_issue kubernetes kubernetes k8s "$addresses,$GATEWAY,10.96.0.1$(printf ,%s kubernetes{,.default{,.svc{,.cluster{,.local}}}})"
+  cfssl_issue kubernetes kubernetes k8s "$addresses,$GATEWAY,$(service_address 1)$(printf ,%s kubernetes{,.default{,.svc{,.cluster{,.local}}}})$([ "$ENDPOINT" != dns ] || echo ",$ENDPOINT_NAME")"
   cfssl_issue aggregator-proxy aggregator k8s
   cfssl_issue calico calico k8s
   cfssl_issue admin admin system:masters
-  write_kubeconfig admin admin "$(host_address m1)"
+  write_kubeconfig admin admin "$admin_server"
   cfssl_issue kube-proxy system:kube-proxy k8s
-  write_kubeconfig kube-proxy kube-proxy $local_proxy
+  write_kubeconfig kube-proxy kube-proxy "$server"
   for name in kube-controller-manager kube-scheduler; do
     cfssl_issue $name system:$name system:$name
-    write_kubeconfig $name system:$name $local_proxy
+    write_kubeconfig $name system:$name "$server"
   done
   for host in $NODES; do
     cfssl_issue kubelet "system:node:$host" system:nodes "127.0.0.1,$(host_address "$host"),$host"
-    write_kubeconfig kubelet "system:node:$host" $local_proxy
+    write_kubeconfig kubelet "system:node:$host" "$server"
     distribute_certificates "$host"
   done
 )
 
 # cfssl_request COMMON_NAME ORGANIZATION
 cfssl_request() {
-  printf '{"CN": "%s", "key": {"algo": "rsa", "size": 2048}, "names": [{"C": "CN", "ST": "HangZhou", "L": "XS", "O": "%s", "OU": "System"}]}' "$@"
+  local key='"algo": "rsa", "size": 2048'
+  ! has_ecdsa_keys || key='"algo": "ecdsa", "size": 256'
+  printf '{"CN": "%s", "key": {%s}, "names": [{"C": "CN", "ST": "HangZhou", "L": "XS", "O": "%s", "OU": "System"}]}' "$1" "$key" "$2"
 }
 
 # cfssl_issue NAME COMMON_NAME ORGANIZATION [SANS]

@@ -26,7 +26,7 @@ access_is_unchanged() {
   while read -r mode file; do
     [ $((0$(stat -c %a "$WORK/$1/$KUBE/$file") & ~0$mode)) = 0 ] || fail "$1: $file had mode $mode" || return 1
   done < <(find "$WORK/base/$1/$KUBE" -type f -printf '%m %P\n')
-  is_control_plane "$1" || ! grep -rlF "$(sed -n 12p "$(stored m1 ca.key)")" "$WORK/$1"/{etc,root}
+  is_control_plane "$1" || ! grep -rlF "$(tail -4 "$(stored m1 ca.key)" | head -1)" "$WORK/$1"/{etc,root}
 }
 
 # etcd_accepts CA_FILE CERTIFICATE_FILE KEY_FILE

@@ -3,13 +3,14 @@
 
 SSL=/$KUBE/ssl
 KUBE_BIN=/opt/kube/bin
-SERVICE_RANGE=--service-cluster-ip-range=10.96.0.0/16
+
+has_kube_lb() { is_systemd && [ "$ENDPOINT" = nginx ]; }
 
 create_systemd_node() {
   rmdir "$1/$KUBE/manifests"
   mkdir -p "$1"/{opt/kube,var/lib/{kubelet,kube-proxy}}
   ln -s /usr/local/bin "$1$KUBE_BIN"
-  write_kube_lb_unit "$1"
+  ! has_kube_lb || write_kube_lb_unit "$1"
   write_kubelet_unit "$1"
   write_proxy_unit "$1"
   write_calicoctl_config "$1"
@@ -31,12 +32,12 @@ write_unit() {
 }
 
 write_etcd_unit() {
-  local host members='' address
-  address=$(host_address "$1")
-  for host in $CONTROL; do members+=,etcd-$(host_address "$host")=https://$(host_address "$host"):2380; done
-  mkdir -m 700 "$1/var/lib/etcd"
-  write_unit "$1" etcd 'Type=notify RestartSec=15 WorkingDirectory=/var/lib/etcd' $KUBE_BIN/etcd \
-    "--name=etcd-$address" --data-dir=/var/lib/etcd --wal-dir= \
+  local host members='' address data
+  address=$(url_host "$1") data=$(data_directory etcd)
+  for host in $CONTROL; do members+=,etcd-$(host_address "$host")=https://$(url_host "$host"):2380; done
+  mkdir -m 700 "$1$data"
+  write_unit "$1" etcd "Type=notify RestartSec=15 WorkingDirectory=$data" $KUBE_BIN/etcd \
+    "--name=etcd-$(host_address "$1")" "--data-dir=$data" --wal-dir= \
     --{,peer-}{cert-file="$SSL/etcd.pem",key-file="$SSL/etcd-key.pem",trusted-ca-file="$SSL/ca.pem"} \
     --{initial-advertise,listen}-peer-urls="https://$address:2380" \
     "--listen-client-urls=https://$address:2379,http://127.0.0.1:2379" "--advertise-client-urls=https://$address:2379" \
@@ -45,8 +46,12 @@ write_etcd_unit() {
 }
 
 write_api_server_unit() {
+  local flags=("--bind-address=$(host_address "$1")")
+  # The API server must also listen on the virtual IP.
+  [ "$ENDPOINT" != keepalived ] || flags=("--advertise-address=$(host_address "$1")")
+  [ "$API_KIND" != encrypted ] || flags+=("--encryption-provider-config=$(encryption_config_path)")
   write_unit "$1" kube-apiserver 'Type=notify RestartSec=5' $KUBE_BIN/kube-apiserver \
-    "--bind-address=$(host_address "$1")" --secure-port=6443 "--etcd-servers=$(etcd_endpoints)" "$SERVICE_RANGE" \
+    "${flags[@]}" --secure-port=6443 "--etcd-servers=$(etcd_endpoints)" "--service-cluster-ip-range=$SERVICE_RANGE" \
     --allow-privileged=true --anonymous-auth=false --api-audiences=api,istio-ca --authorization-mode=Node,RBAC \
     --{client-ca-file,etcd-cafile,kubelet-certificate-authority,requestheader-client-ca-file,service-account-key-file}="$SSL/ca.pem" \
     --{tls-cert-file,etcd-certfile,kubelet-client-certificate}="$SSL/kubernetes.pem" \
@@ -62,27 +67,27 @@ write_controller_units() {
   write_unit "$1" kube-controller-manager RestartSec=5 $KUBE_BIN/kube-controller-manager --bind-address=0.0.0.0 --leader-elect=true \
     --{,authentication-,authorization-}kubeconfig="/$KUBE/kube-controller-manager.kubeconfig" \
     --{cluster-signing-cert,root-ca}-file="$SSL/ca.pem" --{cluster-signing,service-account-private}-key-file="$SSL/ca-key.pem" \
-    --allocate-node-cidrs=true --cluster-cidr=10.244.0.0/16 "$SERVICE_RANGE" --use-service-account-credentials=true
+    --allocate-node-cidrs=true "--cluster-cidr=$POD_RANGE" "--service-cluster-ip-range=$SERVICE_RANGE" --use-service-account-credentials=true
   write_unit "$1" kube-scheduler RestartSec=5 $KUBE_BIN/kube-scheduler --bind-address=0.0.0.0 --leader-elect=true \
     --{,authentication-,authorization-}kubeconfig="/$KUBE/kube-scheduler.kubeconfig"
 }
 
 # The kubelet has no static pods, no bootstrap kubeconfig and no certificate rotation.
 write_kubelet_unit() {
-  local runtime=()
-  [ "$MINOR" -ge 27 ] || runtime=(--container-runtime=remote "--container-runtime-endpoint=$CRI_SOCKET")
+  local flags
+  mapfile -t flags < <(runtime_flags && site_kubelet_flags "$1" | grep -v root-dir)
   write_unit "$1" kubelet 'RestartSec=5 WorkingDirectory=/var/lib/kubelet' $KUBE_BIN/kubelet --config=/var/lib/kubelet/config.yaml \
-    "--hostname-override=$1" "--kubeconfig=/$KUBE/kubelet.kubeconfig" --root-dir=/var/lib/kubelet "${runtime[@]}"
+    "--hostname-override=$1" "--kubeconfig=/$KUBE/kubelet.kubeconfig" "--root-dir=$(data_directory kubelet)" "${flags[@]}"
   cat >"$1/var/lib/kubelet/config.yaml" <<YAML
 $(kubelet_config)
-$([ "$MINOR" -lt 27 ] || echo "containerRuntimeEndpoint: $CRI_SOCKET")
+$(runtime_setting)
 address: 0.0.0.0
 healthzBindAddress: 0.0.0.0
 authentication: {x509: {clientCAFile: $SSL/ca.pem}}
 tlsCertFile: $SSL/kubelet.pem
 tlsPrivateKeyFile: $SSL/kubelet-key.pem
 clusterDomain: cluster.local
-clusterDNS: [$NAME_SERVER]
+clusterDNS: ["$NAME_SERVER"]
 nodeStatusReportFrequency: 1m0s
 YAML
 }
@@ -95,7 +100,8 @@ apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
 clientConnection:
   kubeconfig: "/$KUBE/kube-proxy.kubeconfig"
-clusterCIDR: 10.244.0.0/16
+bindAddress: "$(by_family '' 0.0.0.0 ::)"
+clusterCIDR: "$POD_RANGE"
 conntrack: {maxPerCore: 0}
 healthzBindAddress: 0.0.0.0:10256
 hostnameOverride: $1
@@ -116,7 +122,7 @@ error_log $home/logs/error.log warn;
 events {}
 stream {
   upstream backend {
-$(for host in $CONTROL; do echo "    server $(host_address "$host"):6443 max_fails=2 fail_timeout=3s;"; done)
+$(for host in $CONTROL; do echo "    server $(url_host "$host"):6443 max_fails=2 fail_timeout=3s;"; done)
   }
   server {
     listen 127.0.0.1:6443;

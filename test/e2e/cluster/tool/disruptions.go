@@ -9,8 +9,6 @@ import (
 	"errors"
 	"net"
 	"net/http"
-	"os"
-	"regexp"
 	"syscall"
 	"time"
 )
@@ -21,11 +19,15 @@ func watchClient(identities ...tls.Certificate) *http.Client {
 }
 
 // watchAPIServer prints "ready" when /readyz passes, and "stopped" when the listener has closed.
-func watchAPIServer(host, address string) {
-	client := watchClient()
+func watchAPIServer(host, address, kubeconfig string) {
+	client, server := watchClient(), "https://"+net.JoinHostPort(address, "6443")
+	admin := &apiClient{kubeconfig: kubeconfig, address: server, keepConnection: true, timeout: 2 * time.Second}
 	await := func(event, path string, isReached func(error) bool) {
 		for ; ; time.Sleep(interval / 2) {
-			_, err := send(client, must(http.NewRequest("GET", "https://"+net.JoinHostPort(address, "6443")+path, nil)))
+			_, err := send(client, must(http.NewRequest("GET", server+path, nil)))
+			if status := (*statusError)(nil); event == "ready" && errors.As(err, &status) && status.StatusCode == http.StatusUnauthorized {
+				_, err = admin.do("GET", path, "") // anonymous access is disabled
+			}
 			if isReached(err) {
 				printJSON(object{"type": event, "host": host, "at": time.Now().UnixMilli()})
 				return
@@ -38,15 +40,21 @@ func watchAPIServer(host, address string) {
 	}
 }
 
-// watchAddress prints "moved" when the ARP table has another host for a virtual IP.
+// watchAddress prints "moved" when the neighbor table has another host for a virtual IP.
 func watchAddress(address string) {
-	entry := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(address) + ` +0x1 +0x2 +(\S+)`)
+	ip := net.ParseIP(address)
+	if ip.To4() != nil {
+		ip = ip.To4()
+	}
+	// In the kernel's list, the attribute with the link address (length 10, type 2) follows the IP address.
+	entry := append(append([]byte(nil), ip...), 10, 0, 2, 0)
 	for last := ""; ; time.Sleep(interval / 4) {
-		if match := entry.FindSubmatch(must(os.ReadFile("/proc/net/arp"))); match != nil && string(match[1]) != last {
+		_, rest, isFound := bytes.Cut(must(syscall.NetlinkRIB(syscall.RTM_GETNEIGH, syscall.AF_UNSPEC)), entry)
+		if isFound && string(rest[:6]) != last {
 			if last != "" {
 				printJSON(object{"type": "moved", "at": time.Now().UnixMilli()})
 			}
-			last = string(match[1])
+			last = string(rest[:6])
 		}
 	}
 }

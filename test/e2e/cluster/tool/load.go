@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"strconv"
@@ -22,12 +23,12 @@ func load(ctx context.Context, kubeconfig string, duration time.Duration, etcdCe
 	defer cancel()
 	for _, server := range servers {
 		host, address, _ := strings.Cut(server, "=")
-		go watchAPIServer(host, address)
+		go watchAPIServer(host, address, kubeconfig)
 		go watchEtcdTerm(address, etcdCert, etcdKey)
 	}
 	server := ""
-	if address := os.Getenv("HA_ENDPOINT"); address != "" {
-		server = "https://" + address + ":6443"
+	if address := os.Getenv("LOAD_ADDRESS"); address != "" {
+		server = "https://" + net.JoinHostPort(address, "6443")
 		go watchAddress(address)
 	}
 	var writers sync.WaitGroup

@@ -19,6 +19,7 @@
 //	ha-tool observe KUBECONFIG URL   print the state of the control plane five times a second
 //	ha-tool fill KUBECONFIG MIB      store Helm releases of this total size
 //	ha-tool link ADDRESS MS          connect standard input and output to the address, with this round-trip time
+//	ha-tool relay LISTEN ADDRESS MS  connect every client to the address, with this round-trip time
 //	ha-tool redate leaves|cas NOT_BEFORE NOT_AFTER CA_FILE... -- FILE...
 //	                                 sign certificates again with other dates, given in Unix seconds
 package main
@@ -61,6 +62,9 @@ func main() {
 		fill(args[0], must(strconv.Atoi(args[1])))
 	case "link":
 		link(ctx, args[0], time.Duration(must(strconv.Atoi(args[1])))*time.Millisecond)
+	case "relay":
+		go relay(ctx, args[0], args[1], time.Duration(must(strconv.Atoi(args[2])))*time.Millisecond)
+		<-ctx.Done()
 	case "redate":
 		redate(args)
 	case "client":

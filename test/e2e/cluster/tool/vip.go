@@ -32,7 +32,11 @@ func holdVIP(ctx context.Context, address string) {
 	must(0, os.WriteFile("/kubeconfig", must(os.ReadFile("/etc/kubernetes/admin.conf")), 0o600))
 	client := &apiClient{kubeconfig: "/kubeconfig", address: "https://kubernetes:6443", keepConnection: true, timeout: 5 * time.Second}
 	lock := &leaseLock{client: client, name: os.Getenv("vip_leasename"), identity: must(os.Hostname())}
-	change := func(verb string) { _ = exec.Command("ip", "address", verb, address+"/32", "dev", "eth0").Run() }
+	announce, settings := announceIPv4, []string{address + "/32", "dev", "eth0"}
+	if net.ParseIP(address).To4() == nil {
+		announce, settings = announceIPv6, []string{address + "/128", "dev", "eth0", "preferred_lft", "0"}
+	}
+	change := func(verb string) { _ = exec.Command("ip", append([]string{"address", verb}, settings...)...).Run() }
 	change("del")
 	for !lock.write(lock.identity) {
 		if !sleep(ctx, retryPeriod+time.Duration(rand.Float64()*retryJitter*float64(retryPeriod))) {
@@ -103,8 +107,20 @@ func (l *leaseLock) write(holder string) bool {
 	return err == nil
 }
 
-// announce sends a gratuitous ARP request.
-func announce(address string) {
+// announceIPv6 sends an unsolicited neighbor advertisement. The kernel computes the checksum.
+func announceIPv6(address string) {
+	link := must(net.InterfaceByName("eth0"))
+	socket := must(syscall.Socket(syscall.AF_INET6, syscall.SOCK_RAW, syscall.IPPROTO_ICMPV6))
+	defer syscall.Close(socket)
+	must(0, syscall.SetsockoptInt(socket, syscall.IPPROTO_IPV6, syscall.IPV6_MULTICAST_HOPS, 255))
+	overrideHeader, linkAddressOption := []byte{136, 0, 0, 0, 0xa0, 0, 0, 0}, []byte{2, 1}
+	message := bytes.Join([][]byte{overrideHeader, net.ParseIP(address), linkAddressOption, link.HardwareAddr}, nil)
+	allNodes := &syscall.SockaddrInet6{Addr: [16]byte{0: 0xff, 1: 2, 15: 1}, ZoneId: uint32(link.Index)}
+	must(0, syscall.Sendto(socket, message, 0, allNodes))
+}
+
+// announceIPv4 sends a gratuitous ARP request.
+func announceIPv4(address string) {
 	link, ip, everyone := must(net.InterfaceByName("eth0")), net.ParseIP(address).To4(), bytes.Repeat([]byte{255}, 6)
 	socket := must(syscall.Socket(syscall.AF_PACKET, syscall.SOCK_RAW, 0))
 	defer syscall.Close(socket)

@@ -14,6 +14,7 @@ import (
 	"io"
 	"log"
 	"math/big"
+	"net"
 	"net/http"
 	"os"
 	"sync/atomic"
@@ -33,7 +34,7 @@ func inClusterClient(dir string) (ca []byte, call apiCall) {
 		if err != nil {
 			return nil, err
 		}
-		request := must(http.NewRequest(method, "https://"+os.Getenv("KUBERNETES_SERVICE_HOST")+path, body))
+		request := must(http.NewRequest(method, "https://"+net.JoinHostPort(os.Getenv("KUBERNETES_SERVICE_HOST"), "443")+path, body))
 		request.Header.Set("Content-Type", "application/json")
 		request.Header.Set("Authorization", "Bearer "+string(token))
 		return send(client, request)

@@ -1,0 +1,47 @@
+# shellcheck shell=bash
+# The values of HA_API.
+
+has_ecdsa_keys() { [ "$API_KIND" = ecdsa ]; }
+
+# kubeasz always disables anonymous access.
+rejects_anonymous() { is_systemd || [ "$API_KIND" = encrypted ]; }
+
+# Prints the setting of kubeadm's ClusterConfiguration.
+kubeadm_key_setting() {
+  has_ecdsa_keys || return 0
+  if [ "$MINOR" -ge 31 ]; then echo 'encryptionAlgorithm: ECDSA-P256'; else echo 'featureGates: {PublicKeysECDSA: true}'; fi
+}
+
+# Prints the path on the hosts. The static pod already mounts this directory.
+encryption_config_path() { echo "/$(dirname "$(pki_path m1 ca.crt)")/encryption.yaml"; }
+
+write_encryption_config() {
+  local host secret
+  secret=$(openssl rand -base64 32)
+  for host in $CONTROL; do
+    install -Dm 600 /dev/stdin "$WORK/$host$(encryption_config_path)" <<YAML
+apiVersion: apiserver.config.k8s.io/v1
+kind: EncryptionConfiguration
+resources:
+- resources: [secrets]
+  providers: [{aescbc: {keys: [{name: key1, secret: "$secret"}]}}, {identity: {}}]
+YAML
+  done
+}
+
+# `kubeadm join` needs anonymous access, so the manifests are edited afterwards. The HTTP probes would get status 401.
+harden_api_servers() {
+  local host
+  for host in $CONTROL; do
+    sed -e "/^    - kube-apiserver$/a\\    - --anonymous-auth=false\\n    - --encryption-provider-config=$(encryption_config_path)" \
+      -e 's/httpGet:/tcpSocket:/; \,path: /\(livez\|readyz\)$,d; /scheme: HTTPS/d' \
+      "$host/$KUBE/manifests/kube-apiserver.yaml" >"$host/root/kube-apiserver.yaml"
+    cat "$host/root/kube-apiserver.yaml" >"$host/$KUBE/manifests/kube-apiserver.yaml"
+    rm "$host/root/kube-apiserver.yaml"
+    wait_for "$host rejects anonymous requests" 180 api_is_hardened "$host"
+  done
+}
+
+api_is_hardened() {
+  [ "$(net curl -sk --max-time 3 -o /dev/null -w '%{http_code}' "https://$(url_host "$1"):6443/readyz")" = 401 ] && api_is_ready "$1"
+}

@@ -1,0 +1,94 @@
+// The tasks of the README on generated sites. PERENNIAL_E2E_SITES=SEED:COUNT selects other sites than the recorded ones.
+import { describe, expect, it } from "vitest";
+import { defaultPlatform } from "../../scripts/e2e/matrix.mjs";
+import { needs } from "../support/prerequisites.ts";
+import { type Cluster, startCluster } from "./cluster/cluster.ts";
+import { describeLoad, findViolations, type LoadReport } from "./cluster/load-report.ts";
+import { expectAvailable } from "./cluster/planned-change.ts";
+import { expectReplaced, storedFiles } from "./cluster/stored-files.ts";
+import { useCluster } from "./cluster/use-cluster.ts";
+import { listValues, selectSites, type Site } from "./sites/generate.ts";
+import { createOperator, type SiteOperator } from "./sites/site-operator.ts";
+import { onAllPlatforms } from "./tags.ts";
+
+const sites = selectSites(process.env["PERENNIAL_E2E_SITES"] ?? "1:12");
+const platform = process.env["PERENNIAL_E2E_PLATFORM"] ?? defaultPlatform;
+// `rotate` refuses the systemd layout.
+const rotated = sites.filter(({ layout }) => layout !== "systemd").slice(0, sites.length / 4);
+
+/** The API server's certificate and the cluster CA, below /etc/kubernetes. */
+const files = {
+  kubeadm: { server: "pki/apiserver.crt", ca: "pki/ca.crt" },
+  kubespray: { server: "ssl/apiserver.crt", ca: "ssl/ca.crt" },
+  systemd: { server: "ssl/kubernetes.pem", ca: "ssl/ca.pem" },
+} as const;
+
+/** With fewer than three etcd members, a restart interrupts the API. No write may be lost even then. */
+function expectGuarantee(load: LoadReport, { masters }: Site): void {
+  if (masters >= 3) return expectAvailable(load, { maxGapMs: 3000 });
+  console.log(describeLoad(load));
+  expect
+    .soft(findViolations(load).filter(({ rule }) => ["lost-write", "no-writes"].includes(rule)))
+    .toEqual([]);
+}
+
+for (const site of sites.filter(({ kubernetes }) => kubernetes === platform))
+  describe(
+    `site ${sites.indexOf(site) + 1} (${listValues(site).join(" ")})`,
+    needs("cluster", "cfssl", "coredns", "keepalived", "nginx-stream"),
+    () => {
+      const getCluster = useCluster(() => startCluster({ layout: site.layout, masters: site.masters, site }));
+
+      async function arrive(): Promise<{ readonly cluster: Cluster; readonly operator: SiteOperator }> {
+        const cluster = await getCluster({ leavesChange: true });
+        const operator = createOperator(cluster, site);
+        await operator.install();
+        await cluster.mark();
+        return { cluster, operator };
+      }
+
+      it("is renewed under load", onAllPlatforms, async () => {
+        const { cluster, operator } = await arrive();
+        const before = storedFiles(cluster);
+        await operator.type("init");
+
+        const load = await cluster.underLoad(() => operator.follow("renew --all -f cluster.yaml"));
+
+        expectGuarantee(load, site);
+        expectReplaced(cluster, before, files[site.layout].server);
+        await cluster.prove();
+      });
+
+      it("has its CA renewed", onAllPlatforms, async () => {
+        const { cluster, operator } = await arrive();
+        const before = storedFiles(cluster);
+        await operator.type("init");
+
+        await operator.follow("renew --ca ca --restart-workloads -f cluster.yaml");
+
+        expectReplaced(cluster, before, files[site.layout].ca);
+        await cluster.prove();
+      });
+
+      it("is recovered after expiry and a reboot", onAllPlatforms, async () => {
+        const { cluster, operator } = await arrive();
+        await cluster.expire("-reboot");
+        await expect(cluster.prove({ only: "leaf certificate matches" })).rejects.toThrow("FALSE");
+
+        await operator.follow("");
+
+        await cluster.prove();
+        await operator.type("verify -f cluster.yaml");
+      });
+
+      if (rotated.includes(site))
+        it("has all keys rotated", onAllPlatforms, async () => {
+          const { cluster, operator } = await arrive();
+          await operator.type("init");
+
+          await operator.follow("rotate all --finish --restart-workloads -f cluster.yaml");
+
+          await cluster.prove({ rolled: [] });
+        });
+    },
+  );

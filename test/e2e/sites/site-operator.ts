@@ -1,0 +1,92 @@
+// An operator at a terminal on m1, who knows the site's login and types only the commands of the manual and of Perennial's output.
+import { appendFileSync } from "node:fs";
+import { join } from "node:path";
+import { shellQuote } from "../../../src/report/shell.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { startCommand } from "../cluster/process.ts";
+import type { Site } from "./generate.ts";
+
+/** These values are those of ../cluster/lib/harden.sh and ../cluster/site/access.sh. */
+const password = "night-shift-7";
+const jumpHost = "jump:2222";
+
+/** More commands than this are a loop. */
+const maxCommands = 8;
+
+export interface SiteOperator {
+  /** Unpacks Perennial in a new directory, without a cluster file. */
+  install(): Promise<void>;
+  /** Types `perennial WORDS`, and returns its output. Throws unless it exits with the code. */
+  type(words: string, exitCode?: number): Promise<string>;
+  /** Types `perennial WORDS` and then each advised command, until one succeeds without further advice. Returns the session. */
+  follow(words: string): Promise<string>;
+}
+
+export function createOperator(cluster: Cluster, site: Site): SiteOperator {
+  const isRoot = site.access !== "sudo";
+  const ssh = ["ssh", "-F", join(cluster.directory, "ssh_config"), "-l", isRoot ? "root" : "ops"];
+  const program = `${isRoot ? "" : "sudo "}bin/perennial`;
+  const log = (line: string): void => appendFileSync(join(cluster.directory, "perennial.log"), `${line}\n`);
+
+  async function run(advised: string): Promise<{ readonly code: number; readonly text: string }> {
+    const command =
+      site.access === "jump"
+        ? advised.replace(/ init\b(?!.*--ssh-jump)/, `$& --ssh-jump ${jumpHost}`)
+        : advised;
+    log(`$ ${command}`);
+    const { code, out, err } = await startCommand(
+      [...ssh, "-tt", "m1", `cd perennial && TERM=dumb bash -c ${shellQuote(command)}`],
+      {
+        answer: answerPrompt,
+        onLine: (line) => log(`${new Date().toISOString().slice(11, 19)} ${line}`),
+      },
+    ).result;
+    return { code, text: `$ ${command}\n${out.replaceAll("\r", "")}${err}` };
+  }
+
+  return {
+    install: async () =>
+      void (await cluster.run([
+        "ssh",
+        ...ssh.slice(3),
+        "m1",
+        "rm -rf perennial && cp -r /usr/local/perennial .",
+      ])),
+    async type(words, exitCode = 0) {
+      const { code, text } = await run(`${program} ${words}`);
+      if (code !== exitCode) throw new Error(`the command exited with ${code}\n${text}`);
+      return text;
+    },
+    async follow(words) {
+      let [session, pending] = ["", [`${program} ${words}`.trim()]];
+      for (let count = 0; pending[0] !== undefined; count++) {
+        if (count === maxCommands) throw new Error(`the advice does not end\n${session}`);
+        const { code, text } = await run(pending[0]);
+        session += text;
+        // With three members or more, no planned change may need an outage.
+        const needsOutage = code === 4 && site.masters < 3 && /--accept-outage/.test(lastLine(text));
+        if (!needsOutage && code !== 0 && code !== 3)
+          throw new Error(`the last command exited with ${code}\n${session}`);
+        pending = needsOutage
+          ? pending.with(0, `${pending[0]} --accept-outage`)
+          : (readNext(text) ?? pending.slice(1));
+      }
+      return session;
+    },
+  };
+}
+
+function answerPrompt(output: string): string | undefined {
+  const prompt = output.slice(output.lastIndexOf("\n") + 1);
+  if (/(?:password[^:]*: |密码[^：]*：\s*)$/.test(prompt)) return `${password}\n`;
+  return /\byes\b.*(?:: |：)$/.test(prompt) ? "yes\n" : undefined;
+}
+
+function lastLine(text: string): string {
+  return text.trimEnd().split("\n").at(-1) ?? "";
+}
+
+/** Returns the commands of the last line if it names a next step, in either language. */
+function readNext(text: string): string[] | undefined {
+  return /(?:Next|next|下一步)[^:：]*[:：] *(.+)$/.exec(lastLine(text))?.[1]?.split(/[;,] then |；然后 /);
+}
