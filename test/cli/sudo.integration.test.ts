@@ -139,6 +139,34 @@ describe("the login under sudo", needs("sudo-site"), () => {
     expect(count(await site.asRoot("cat /var/log/sshd"), "Accepted publickey for root")).toBe(4);
   });
 
+  describe("if SSH does not listen at the nodes' addresses", () => {
+    const elsewhere = "sudo bin/perennial init --node m2=127.0.0.12 --node m3=127.0.0.13";
+
+    it("uses the node names", async () => {
+      await trustHosts();
+      await site.type(String.raw`printf 'Host m%s\nHostName 192.0.2.1%s\n' 2 2 3 3 >~/.ssh/config`);
+
+      expect((await site.type(elsewhere)).out).toContain(loggedIn);
+
+      expect(parse(await site.asRoot("cat cluster.yaml"))).toMatchObject({
+        nodes: [
+          { local: true },
+          { address: "127.0.0.12", ssh: { host: "m2" } },
+          { address: "127.0.0.13", ssh: { host: "m3" } },
+        ],
+      });
+      expect((await site.type(check)).out).toContain("on 3 nodes");
+    });
+
+    it("reports the addresses, and names the key to set, if the names do not work either", async () => {
+      const { out } = await site.type(elsewhere);
+
+      expect(out).toContain("Connection refused");
+      expect(out).toContain("add ssh: {host: ADDRESS} to each remote node in cluster.yaml");
+      expect(await site.asRoot("cat cluster.yaml")).not.toContain("{host: m2}");
+    });
+  });
+
   it("says once that the key is refused, and what to pass", async () => {
     await trustHosts();
     const { out } = await site.type(`rm ~/.ssh/id_ed25519; ${init}`);

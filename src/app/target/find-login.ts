@@ -17,26 +17,38 @@ export interface LoginSearch extends LoginRequest {
 
 export interface FoundLogin {
   readonly ssh: DraftSsh;
+  /** True if SSH reaches the nodes by their names, and not at their addresses. */
+  readonly usesNames: boolean;
   /** One error for each node on which these settings fail. */
   readonly errors: readonly AppError[];
 }
 
 interface Attempt {
   readonly ssh: DraftSsh;
+  readonly usesNames: boolean;
   readonly failures: readonly FailedLogin[];
 }
 
 /**
- * Tries the login on all nodes. Under sudo, the keys can be the invoking user's or root's, so if the preferred account reaches no
- * node, the other one is tried.
+ * Tries the login on all nodes. If SSH responds at none of their addresses, it may have a separate network, so their names are tried.
+ * Under sudo, the keys can be the invoking user's or root's, so if the preferred account reaches no node, the other one is tried.
  */
 export async function findLogin(search: LoginSearch): Promise<FoundLogin> {
   const opened: SshHost[] = [];
-  const attempt = async (given: DraftSsh): Promise<Attempt> => {
-    const ssh = await withRemoteUser(given, search);
-    const hosts = openHosts(ssh, search);
+  const byName = { ...search, nodes: search.nodes.map(({ name }) => ({ name, host: name })) };
+  const tryHosts = async (given: DraftSsh, chosen: LoginSearch): Promise<Attempt> => {
+    const ssh = await withRemoteUser(given, chosen);
+    const hosts = openHosts(ssh, chosen);
     opened.push(...hosts);
-    return { ssh, failures: await tryLogins(hosts, search) };
+    return { ssh, usesNames: chosen === byName, failures: await tryLogins(hosts, search) };
+  };
+  const hasResponse = ({ failures }: Attempt): boolean =>
+    failures.filter(({ error }) => error.code === "host-unreachable").length < search.nodes.length;
+  const attempt = async (given: DraftSsh): Promise<Attempt> => {
+    const direct = await tryHosts(given, search);
+    if (hasResponse(direct) || search.nodes.every(({ name, host }) => name === host)) return direct;
+    const named = await tryHosts(given, byName);
+    return hasResponse(named) ? named : direct;
   };
   const hasLogin = ({ failures }: Attempt): boolean => failures.length < search.nodes.length;
   try {
@@ -46,8 +58,8 @@ export async function findLogin(search: LoginSearch): Promise<FoundLogin> {
     const second = triesOther
       ? await attempt({ ...search.ssh, asInvokingUser: !search.ssh.asInvokingUser })
       : first;
-    const { ssh, failures } = hasLogin(second) ? second : first;
-    return { ssh, errors: (await resolveHostKeys(failures, search)).map(({ error }) => error) };
+    const { ssh, usesNames, failures } = hasLogin(second) ? second : first;
+    return { ssh, usesNames, errors: (await resolveHostKeys(failures, search)).map(({ error }) => error) };
   } finally {
     await inParallel(opened, maxConcurrentNodes, (host) => host.close());
   }

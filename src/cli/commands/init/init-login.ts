@@ -62,7 +62,7 @@ export async function tryLogin(
     reach === null ? { name, host: address?.value ?? name } : [],
   );
   if (nodes.length === 0 || options.root !== "/" || options.probe === false)
-    return { ssh, errors: [], nodeCount: 0 };
+    return { ssh, usesNames: false, errors: [], nodeCount: 0 };
   const passwords = await askPasswords(options, io);
   const found = await findLogin({
     nodes,

@@ -67,11 +67,11 @@ export async function runInit(options: InitOptions, io: Io): Promise<number> {
     profile: profileSeenFrom(options.out, found.profile),
   };
   // Validate the draft, because a name taken from a manifest may not be a valid node name.
-  parseCluster(renderClusterDraft(draft, ssh, io.lang), resolve(options.out));
+  parseCluster(renderClusterDraft(draft, { ssh, usesNames: false }, io.lang), resolve(options.out));
   const path = options.out;
   checkNewFile(path, new AppError("file-exists", { path, instead, nodeArgs: ownArguments(options) }));
   const login = await tryLogin(draft, ssh, options, io);
-  writeNewFile(path, renderClusterDraft(draft, login.ssh, io.lang), 0o644);
+  writeNewFile(path, renderClusterDraft(draft, login, io.lang), 0o644);
   io.out(closing({ draft, next }, login, options, io));
   return exitCodes.ok;
 }
@@ -98,7 +98,12 @@ function closing({ draft, next }: InitOutcome, login: TriedLogin, options: InitO
   const suggested = suggestSshOptions(login);
   const retry = { ...options, ...suggested };
   if (suggested !== null && suggested.askPass !== true)
-    return `${written}\n${init.retry(repeatInit(options, ownArguments(retry)))}\n`;
+    return [
+      written,
+      ...(suggested.sshPort === undefined ? [] : [init.otherNetwork(options.out)]),
+      init.retry(repeatInit(options, ownArguments(retry))),
+      "",
+    ].join("\n");
   const ofCluster = toolCommand([
     "-f",
     options.out,

@@ -12,7 +12,11 @@ import { safeText } from "../../escape.ts";
 import type { Language } from "../../language.ts";
 
 /** Renders the cluster file that `init` writes, with a trailing newline. */
-export function renderClusterDraft(draft: ClusterDraft, ssh: DraftSsh, lang: Language): string {
+export function renderClusterDraft(
+  draft: ClusterDraft,
+  { ssh, usesNames }: { readonly ssh: DraftSsh; readonly usesNames: boolean },
+  lang: Language,
+): string {
   const messages = cliMessages(lang).init;
   const describeSource = (source: ClusterSource): string => sourceText(source, lang);
   const { name, profile, params, servers, nodes, noMemberList } = draft;
@@ -27,7 +31,7 @@ export function renderClusterDraft(draft: ClusterDraft, ssh: DraftSsh, lang: Lan
     ...servers.map(({ value, source }) => `# ${messages.server(safeText(value), describeSource(source))}`),
     ...sshLines(ssh, lang),
     "nodes:",
-    ...nodes.flatMap((node) => nodeLines(node, lang)),
+    ...nodes.flatMap((node) => nodeLines(node, usesNames, lang)),
     ...(noMemberList === null ? [] : [`# ${messages.noMemberList(prepareForDisplay(noMemberList, lang))}`]),
     ...(draft.hasNodeList ? [] : [`# ${messages.noNodeList}`]),
     "",
@@ -46,7 +50,7 @@ function sshLines(ssh: DraftSsh, lang: Language): readonly string[] {
   return lines.length === 0 ? messages.ssh.map((text) => `# ${text}`) : ["ssh:", ...lines];
 }
 
-function nodeLines(node: DraftNode, lang: Language): readonly string[] {
+function nodeLines(node: DraftNode, usesNames: boolean, lang: Language): readonly string[] {
   const messages = cliMessages(lang).init;
   const { name, address, roles, source, reach } = node;
   const isOwn = reach !== null;
@@ -54,6 +58,7 @@ function nodeLines(node: DraftNode, lang: Language): readonly string[] {
     line("- ", "name", name, isOwn ? messages.own : sourceText(source, lang)),
     ...(address === null ? [] : [signLine("address", address, lang)]),
     `  roles: [${roles.join(", ")}]${comment(isOwn ? messages.ownRoles : messages.otherRoles)}`,
+    ...(usesNames && !isOwn ? [`  ssh: {host: ${scalar(name)}}${comment(messages.sshByName)}`] : []),
     ...(reach?.kind === "local" ? [`  local: true${comment(messages.local)}`] : []),
     ...(reach?.kind === "root" ? [line("  ", "root", reach.root, "--root")] : []),
   ];
