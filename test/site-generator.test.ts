@@ -11,7 +11,7 @@ import {
 
 it("covers every value, and nine of ten pairs, with the twelve recorded sites", () => {
   const sites = selectSites("1:12");
-  const sizes = Object.values(siteOptions).map((values) => values.length);
+  const sizes: readonly number[] = Object.values(siteOptions).map((values) => values.length);
   const values = sizes.reduce((sum, size) => sum + size);
   const pairs = sizes.reduce((sum, size) => sum + size * (values - size), 0) / 2;
 

@@ -14,7 +14,7 @@ import { onAllPlatforms } from "./tags.ts";
 const sites = selectSites(process.env["PERENNIAL_E2E_SITES"] ?? "1:12");
 const platform = process.env["PERENNIAL_E2E_PLATFORM"] ?? defaultPlatform;
 // `rotate` refuses the systemd layout.
-const rotated = sites.filter(({ layout }) => layout !== "systemd").slice(0, sites.length / 4);
+const rotated = new Set(sites.filter(({ layout }) => layout !== "systemd").slice(0, sites.length / 4));
 
 /** The API server's certificate and the cluster CA, below /etc/kubernetes. */
 const files = {
@@ -81,7 +81,7 @@ for (const site of sites.filter(({ kubernetes }) => kubernetes === platform))
         await operator.type("verify -f cluster.yaml");
       });
 
-      if (rotated.includes(site))
+      if (rotated.has(site))
         it("has all keys rotated", onAllPlatforms, async () => {
           const { cluster, operator } = await arrive();
           await operator.type("init");
