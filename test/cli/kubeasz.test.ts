@@ -2,13 +2,16 @@
 import { appendFileSync, cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { readSnapshot } from "../../src/app/snapshot/read-snapshot.ts";
+import { readClusterFile } from "../../src/app/target/cluster-files.ts";
+import { openCluster } from "../../src/app/target/target.ts";
 import { mergeFacts } from "../../src/core/checks/merge-facts.ts";
 import { registeredNode } from "../../src/core/model/cluster/registered-node.ts";
 import { draftStages, replacedSlots, withStages } from "../../src/core/plan/copies/stages.ts";
 import { buildPlan } from "../../src/core/plan/renew/build.ts";
 import { beginOnTrees } from "../core/plan/rotation/file-trees.ts";
 import { runCli } from "../support/cli.ts";
-import { certificateIn, edit } from "../support/control-plane.ts";
+import { certificateIn, choice, edit } from "../support/control-plane.ts";
 import { failureOf } from "../support/errors.ts";
 import { type KubeaszCluster, makeKubeaszCluster } from "../support/kubeasz-cluster.ts";
 import { fakeLiveScan } from "../support/live-facts.ts";
@@ -53,6 +56,33 @@ async function planWithProcesses() {
 }
 
 describe("a kubeasz cluster", () => {
+  it("keeps the connection to a worker until check has read it with the profile of the control plane", async () => {
+    const { directory, w1 } = await makeKubeaszCluster();
+    rmSync(join(w1, "etc/kube-lb"), { recursive: true });
+    const target = await openCluster(await readClusterFile(join(directory, "cluster.yaml")), {
+      environment: {},
+      choice,
+      stateDirectory: join(directory, "state"),
+      isMachineClock: false,
+      allowLinksTo: [],
+      live: null,
+      isProbed: false,
+    });
+    const events = target.places.map((): string[] => []);
+    const places = target.places.map((place, index) => ({
+      ...place,
+      openStore: (node: string) => (events[index]!.push("read"), place.openStore(node)),
+      close: () => (events[index]!.push("close"), place.close()),
+    }));
+
+    await readSnapshot({ ...target, places }, { at: Date.now(), afterRead: "disconnect" });
+
+    expect(events).toEqual([
+      ["read", "close"],
+      ["read", "read", "close"],
+    ]);
+  });
+
   it("has the certificates of the kubelets, kube-proxy and Calico renewed, when due and with --all", async () => {
     const cluster = await makeKubeaszCluster();
     const read = () => nodeFiles.map((file) => readFileSync(join(cluster.w1, file), "utf8"));

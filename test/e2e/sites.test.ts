@@ -78,7 +78,13 @@ for (const site of sites.filter(({ kubernetes }) => kubernetes === platform))
         await operator.follow("");
 
         await cluster.prove();
-        await operator.type("verify -f cluster.yaml");
+        for (const command of ["check", "verify"] as const) {
+          const problems = await operator.listProblems(command);
+          // kubeasz leaves all keys readable.
+          expect(
+            problems.filter(({ code }) => code !== "mode-too-open" || site.layout !== "systemd"),
+          ).toEqual([]);
+        }
       });
 
       if (rotated.has(site))

@@ -3,11 +3,9 @@ import type { Facts } from "../../core/checks/facts.ts";
 import { distinct } from "../../core/model/distinct.ts";
 
 /**
- * Returns the ID of the profile with which a node has to be read again, or null if it keeps its own. A worker or an etcd host
- * often has nothing but units, which look the same with every installer.
+ * Returns the ID of the profile with which a generic node has to be read again, or null if it keeps its own.
  */
 export function findCommonProfile(node: Facts, cluster: readonly Facts[]): string | null {
-  if (!isGeneric(node)) return null;
   const ofUnits = cluster.filter(({ profile }) => profile?.processes === "units");
   const specific = ofUnits.filter((one) => !isGeneric(one));
   const [id, ...others] = distinct((specific.length > 0 ? specific : ofUnits).map(getProfileId));
@@ -18,8 +16,11 @@ function getProfileId({ inventory }: Facts): string {
   return inventory.profile.id;
 }
 
-/** A host with only an etcd unit is detected as the external etcd of kubeadm. */
-function isGeneric(facts: Facts): boolean {
+/**
+ * Checks for a worker or an etcd host that has nothing but units, which look the same with every installer. A host with only an
+ * etcd unit is detected as the external etcd of kubeadm.
+ */
+export function isGeneric(facts: Facts): boolean {
   const processes = facts.inventory.nodes.flatMap((node) => node.processes ?? []);
   const isEtcdHost =
     processes.length > 0 &&

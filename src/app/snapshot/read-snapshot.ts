@@ -5,7 +5,7 @@ import { allInOrder, inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 import { type Place, isThisMachine } from "../target/place.ts";
 import { type Target, requireNodes, openTargetFiles } from "../target/target.ts";
 import { withClockGaps } from "./clock-gaps.ts";
-import { findCommonProfile } from "./common-profile.ts";
+import { findCommonProfile, isGeneric } from "./common-profile.ts";
 import type { FileCache } from "./file-cache.ts";
 import { identifyNode } from "./gather.ts";
 import { readIssuedUsers } from "./issued-users.ts";
@@ -49,17 +49,24 @@ export async function withSnapshot<T>(
           opened.push(files);
           return await readNode(target, needs, { place, files, choice });
         } finally {
-          if ((afterRead === "close" || afterRead === "disconnect") && target.kind === "cluster") {
-            if (!isThisMachine(place)) files?.close();
-            if (afterRead === "disconnect") await place.close();
-          }
+          const isDone = afterRead === "close" || afterRead === "disconnect";
+          if (isDone && target.kind === "cluster" && !isThisMachine(place)) files?.close();
         }
       });
-    const detected = await inParallel(target.places, maxConcurrentNodes, (place) => read(place));
+    const disconnects = afterRead === "disconnect" && target.kind === "cluster";
+    const detected = await inParallel(target.places, maxConcurrentNodes, async (place) => {
+      const one = await read(place);
+      // A generic node may have to be read again, with the profile of the others.
+      if (disconnects && !("facts" in one && isGeneric(one.facts))) await place.close();
+      return one;
+    });
     const parts = detected.flatMap((one) => ("facts" in one ? one.facts : []));
     const results = await inParallel(detected, maxConcurrentNodes, async (one) => {
-      const id = "facts" in one ? findCommonProfile(one.facts, parts) : null;
-      return id === null ? one : read(one.place, { ...target.choice, id });
+      if (!("facts" in one && isGeneric(one.facts))) return one;
+      const id = findCommonProfile(one.facts, parts);
+      const final = id === null ? one : await read(one.place, { ...target.choice, id });
+      if (disconnects) await one.place.close();
+      return final;
     });
     const merged = mergeNodes(target, needs, results);
     const { nodes } = merged;

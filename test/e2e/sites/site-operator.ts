@@ -1,5 +1,5 @@
 // An operator at a terminal on m1, who knows the site's login and types only the commands of the manual and of Perennial's output.
-import { appendFileSync } from "node:fs";
+import { appendFileSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { shellQuote } from "../../../src/report/shell.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -13,6 +13,11 @@ const jumpHost = "jump:2222";
 /** More commands than this are a loop. */
 const maxCommands = 8;
 
+interface Finding {
+  readonly code: string;
+  readonly severity: string;
+}
+
 export interface SiteOperator {
   /** Unpacks Perennial in a new directory, without a cluster file. */
   install(): Promise<void>;
@@ -20,6 +25,8 @@ export interface SiteOperator {
   type(words: string, exitCode?: number): Promise<string>;
   /** Types `perennial WORDS` and then each advised command, until one succeeds without further advice. Returns the session. */
   follow(words: string): Promise<string>;
+  /** Returns the warnings and critical findings of a command about all nodes. */
+  listProblems(command: "check" | "verify"): Promise<readonly Finding[]>;
 }
 
 export function createOperator(cluster: Cluster, site: Site): SiteOperator {
@@ -45,17 +52,23 @@ export function createOperator(cluster: Cluster, site: Site): SiteOperator {
   }
 
   return {
-    install: async () =>
-      void (await cluster.run([
-        "ssh",
-        ...ssh.slice(3),
-        "m1",
-        "rm -rf perennial && cp -r /usr/local/perennial .",
-      ])),
+    async install() {
+      // The package of the README is not on the PATH.
+      rmSync(join(cluster.directory, "local/bin/perennial"), { force: true });
+      await cluster.run(["ssh", ...ssh.slice(3), "m1", "rm -rf perennial && cp -r /usr/local/perennial ."]);
+    },
     async type(words, exitCode = 0) {
       const { code, text } = await run(`${program} ${words}`);
       if (code !== exitCode) throw new Error(`the command exited with ${code}\n${text}`);
       return text;
+    },
+    async listProblems(command) {
+      await run(`[ -f cluster.yaml ] || ${program} init`);
+      const { code, text } = await run(`${program} ${command} -f cluster.yaml -o json >findings.json`);
+      if (code !== 0 && code !== 3) throw new Error(`the command exited with ${code}\n${text}`);
+      const file = cluster.path("m1", `${isRoot ? "/root" : "/home/ops"}/perennial/findings.json`);
+      const { findings } = JSON.parse(readFileSync(file, "utf8")) as { findings: readonly Finding[] };
+      return findings.filter(({ severity }) => severity !== "info");
     },
     async follow(words) {
       let [session, pending] = ["", [`${program} ${words}`.trim()]];
@@ -86,7 +99,13 @@ function lastLine(text: string): string {
   return text.trimEnd().split("\n").at(-1) ?? "";
 }
 
-/** Returns the commands of the last line if it names a next step, in either language. */
+/** Returns the Perennial commands of the last next step, in either language. It is one line, or a list below a heading. */
 function readNext(text: string): string[] | undefined {
-  return /(?:Next|next|下一步)[^:：]*[:：] *(.+)$/.exec(lastLine(text))?.[1]?.split(/[;,] then |；然后 /);
+  const [, line = "", list = ""] =
+    [...text.matchAll(/^(?:Next|下一步|若以上)[^:：\n]*[:：] *(.*)\n((?: +-> .*\n)*)/gm)].at(-1) ?? [];
+  const commands =
+    line === ""
+      ? (list.match(/(?<=: |：)(?:sudo )?\S*perennial .*/g) ?? [])
+      : line.split(/[;,] then |；然后 /);
+  return commands.length === 0 ? undefined : commands;
 }

@@ -4,6 +4,7 @@
 install_with_systemd() {
   local host
   wait_for "the API servers are ready" 180 each "$CONTROL" api_is_ready
+  wait_for "the endpoint leads to the API" 30 kube get --raw /readyz
   kube create clusterrolebinding kubernetes-crb --clusterrole system:kubelet-api-admin --user kubernetes >/dev/null
   wait_for "the nodes are Ready" 120 each "$NODES" node_is_ready
   # kubeasz sets neither kubeadm's labels nor its taint.
