@@ -99,8 +99,23 @@ describe("a single control-plane node behind a load balancer", needs("etcd", "et
     root = firstNodeWith(await etcdData(["m1"]));
   });
 
-  it("is advised to renew itself", async () => {
-    expect((await runCli(["--root", root], expired)).out).toContain(`Next: perennial renew --root ${root}\n`);
+  it("is advised to renew itself while its kubelet's certificate is valid", async () => {
+    expect((await runCli(["--root", root], expiring)).out).toContain(
+      `Next: perennial renew --root ${root}\n`,
+    );
+  });
+
+  it("is advised to renew its workers too after its kubelet's certificate has expired", async () => {
+    const { out } = await runCli(["--root", root], expired);
+    expect(out).toContain(diagnoseEn.recovery.withWorkers(2));
+    expect(out).toContain(`Next: perennial init --root ${root}; then perennial renew -f cluster.yaml\n`);
+  });
+
+  it("is advised to renew itself after that expiry if it has no worker", async () => {
+    const alone = firstNodeWith(await etcdData(["m1"], false));
+    expect((await runCli(["--root", alone], expired)).out).toContain(
+      `Next: perennial renew --root ${alone}\n`,
+    );
   });
 
   it.each([[[]], [["check"]], [["plan"]], [["renew", "--yes"]]])(

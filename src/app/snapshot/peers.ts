@@ -1,4 +1,5 @@
 // Finds evidence that other nodes have to be renewed together with the one that was read.
+import type { Facts } from "../../core/checks/facts.ts";
 import {
   isLikelyClusterWide,
   mayHaveUnknownPeers,
@@ -18,7 +19,7 @@ export interface PeerSearch {
   readonly mayHaveOtherNodes: boolean;
 }
 
-/** Searches a node's files for other nodes. etcd's large database is read only for a due CA, a moved node or `countsNodes`. */
+/** Searches a node's files for other nodes. etcd's large database is read only if workers may be affected, or for `countsNodes`. */
 export async function searchPeers(
   { facts, discovery }: Pick<NodeSnapshot, "facts" | "discovery">,
   findings: readonly AnyFinding[],
@@ -30,7 +31,11 @@ export async function searchPeers(
   const isShared = hasMoved || isLikelyClusterWide(findings);
   const members = isShared ? memberCountBeyondNode(facts) : null;
   const ofEtcd = members === null ? null : { members };
-  const affectsWorkers = ofEtcd === null && (hasMoved || findings.some(isClusterCaDue));
+  const affectsWorkers =
+    ofEtcd === null &&
+    (hasMoved ||
+      findings.some(isClusterCaDue) ||
+      (isShared && findings.some((one) => isKubeletExpired(one, facts))));
   const mayShareApi = isShared && ofEtcd === null && mayHaveUnknownPeers(facts);
   if (discovery.readOnlyError || !(affectsWorkers || mayShareApi || countsNodes))
     return { peers: ofEtcd, mayHaveOtherNodes: false };
@@ -52,4 +57,13 @@ export async function searchPeers(
  */
 function isClusterCaDue({ code, name }: AnyFinding): boolean {
   return name === "ca" && (code === "authority-expired" || code === "authority-expiring");
+}
+
+/**
+ * Checks whether a finding reports that the kubelet's client certificate has expired. The kubelet either does not rotate it or
+ * was not running, and the same is likely on the workers. A kubelet with a rotated certificate does not use that of kubelet.conf.
+ */
+function isKubeletExpired({ code, name, node }: AnyFinding, facts: Facts): boolean {
+  const isRotated = facts.slots.get(`${node}/kubelet-client`)?.certificate.state === "present";
+  return code === "certificate-expired" && name === (isRotated ? "kubelet-client" : "kubelet.conf");
 }

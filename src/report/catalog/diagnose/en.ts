@@ -392,7 +392,7 @@ export const diagnoseEn = {
     together: (members: number) =>
       `Scope: renew all control-plane nodes in one run: etcd has ${members} members and needs a quorum`,
     withWorkers: (nodes: number) =>
-      `Scope: renew all ${nodes} nodes in one run, because every kubelet has a copy of the CA`,
+      `Scope: renew all ${nodes} nodes in one run, because the workers are probably affected too`,
     perhapsTogether: (api: string) =>
       `Scope: renew all control-plane nodes in one run if other nodes are also behind the API address ${api}`,
     elsewhere: (count: number) =>

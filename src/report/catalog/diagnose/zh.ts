@@ -325,8 +325,7 @@ export const diagnoseZh: typeof diagnoseEn = {
       `此次续期不包括：${names.join("、")}${count > names.length ? ` 等 ${count} 个证书` : ""}`,
     together: (members) =>
       `续期范围：在一次运行中为所有控制平面节点续期；etcd 有 ${members} 个成员，多数恢复后才有法定人数`,
-    withWorkers: (nodes) =>
-      `续期范围：每个 kubelet 都保存有 CA 的副本，须在一次运行中为全部 ${nodes} 个节点续期`,
+    withWorkers: (nodes) => `续期范围：工作节点很可能也受到影响，须在一次运行中为全部 ${nodes} 个节点续期`,
     perhapsTogether: (api) => `续期范围：若还有其他控制平面节点提供 ${api}，须在一次运行中全部续期`,
     elsewhere: (count) => `恢复办法：${count} 个证书由外部 CA 签发：请生成 CSR 并交给该 CA 签发`,
     compareClock: "先确认时钟准确：如果偏快，校准后证书就仍然有效",
