@@ -5,6 +5,7 @@ import {
   isPossible,
   listPairs,
   listValues,
+  selectRotatedSites,
   selectSites,
   siteOptions,
 } from "./e2e/sites/generate.ts";
@@ -16,6 +17,16 @@ it("covers every value with the twelve recorded sites, and repeats less than a t
   expect(sites.filter(isPossible)).toHaveLength(12);
   expect(new Set(sites.flatMap(listValues)).size).toBe(Object.values(siteOptions).flat().length);
   expect(new Set(pairs).size / pairs.length).toBeGreaterThan(0.9);
+});
+
+it("rotates three of the recorded sites, each of which can stay available", () => {
+  const rotated = selectRotatedSites(selectSites("1:12"));
+
+  expect(rotated.map(({ layout, masters, kubernetes }) => `${layout} ${masters} ${kubernetes}`)).toEqual([
+    "kubeadm 5 1.34",
+    "kubespray 3 1.34",
+    "kubeadm 3 1.20",
+  ]);
 });
 
 it("picks the same sites for the same seed only", () => {

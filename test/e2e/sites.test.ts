@@ -7,14 +7,13 @@ import { describeLoad, findViolations, type LoadReport } from "./cluster/load-re
 import { expectAvailable } from "./cluster/planned-change.ts";
 import { expectReplaced, storedFiles } from "./cluster/stored-files.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
-import { listValues, selectSites, type Site } from "./sites/generate.ts";
+import { listValues, selectRotatedSites, selectSites, type Site } from "./sites/generate.ts";
 import { createOperator, type SiteOperator } from "./sites/site-operator.ts";
 import { onAllPlatforms } from "./tags.ts";
 
 const sites = selectSites(process.env["PERENNIAL_E2E_SITES"] ?? "1:12");
 const platform = process.env["PERENNIAL_E2E_PLATFORM"] ?? defaultPlatform;
-// `rotate` refuses the systemd layout.
-const rotated = new Set(sites.filter(({ layout }) => layout !== "systemd").slice(0, sites.length / 4));
+const rotated = new Set(selectRotatedSites(sites));
 
 /** The API server's certificate and the cluster CA, below /etc/kubernetes. */
 const files = {
@@ -59,13 +58,16 @@ for (const site of sites.filter(({ kubernetes }) => kubernetes === platform))
         await cluster.prove();
       });
 
-      it("has its CA renewed", onAllPlatforms, async () => {
+      it("has its CA renewed under load", onAllPlatforms, async () => {
         const { cluster, operator } = await arrive();
         const before = storedFiles(cluster);
         await operator.type("init");
 
-        await operator.follow("renew --ca ca --restart-workloads -f cluster.yaml");
+        const load = await cluster.underLoad(() =>
+          operator.follow("renew --ca ca --restart-workloads -f cluster.yaml"),
+        );
 
+        expectGuarantee(load, site);
         expectReplaced(cluster, before, files[site.layout].ca);
         await cluster.prove();
       });
@@ -88,12 +90,15 @@ for (const site of sites.filter(({ kubernetes }) => kubernetes === platform))
       });
 
       if (rotated.has(site))
-        it("has all keys rotated", onAllPlatforms, async () => {
+        it("has all keys rotated under load", onAllPlatforms, async () => {
           const { cluster, operator } = await arrive();
           await operator.type("init");
 
-          await operator.follow("rotate all --finish --restart-workloads -f cluster.yaml");
+          const load = await cluster.underLoad(() =>
+            operator.follow("rotate all --finish --restart-workloads -f cluster.yaml"),
+          );
 
+          expectGuarantee(load, site);
           await cluster.prove({ rolled: [] });
         });
     },

@@ -98,3 +98,11 @@ export function selectSites(selection: string): readonly Site[] {
     throw new Error(`invalid selection of sites "${selection}": expected SEED:COUNT, such as 2:4`);
   return generateSites(seed, count);
 }
+
+/** Returns a quarter of the sites. `rotate` refuses the systemd layout, and only three nodes or more can stay available. */
+export function selectRotatedSites(sites: readonly Site[]): readonly Site[] {
+  return sites
+    .filter(({ layout }) => layout !== "systemd")
+    .toSorted((a, b) => Number(a.masters < 3) - Number(b.masters < 3))
+    .slice(0, Math.ceil(sites.length / 4));
+}
