@@ -158,6 +158,15 @@ describe("the login under sudo", needs("sudo-site"), () => {
       expect((await site.type(check)).out).toContain("on 3 nodes");
     });
 
+    it("uses the node names behind an unknown jump host", async () => {
+      await site.type(String.raw`printf 'Host m%s\nHostName 192.0.2.1%s\n' 2 2 3 3 >~/.ssh/config`);
+
+      const { out } = await site.type(`${elsewhere} --ssh-jump 192.0.2.11`);
+
+      expect([out.includes(loggedIn), count(out, keyQuestion)], out).toEqual([true, 2]);
+      expect(await site.asRoot("cat cluster.yaml")).toContain("{host: m2}");
+    });
+
     it("reports the addresses, and names the key to set, if the names do not work either", async () => {
       const { out } = await site.type(elsewhere);
 

@@ -25,30 +25,31 @@ export interface FoundLogin {
 
 interface Attempt {
   readonly ssh: DraftSsh;
-  readonly usesNames: boolean;
   readonly failures: readonly FailedLogin[];
 }
 
-/**
- * Tries the login on all nodes. If SSH responds at none of their addresses, it may have a separate network, so their names are tried.
- * Under sudo, the keys can be the invoking user's or root's, so if the preferred account reaches no node, the other one is tried.
- */
+/** Tries the login on all nodes. If SSH responds at none of their addresses, it may have a separate network, so their names are tried. */
 export async function findLogin(search: LoginSearch): Promise<FoundLogin> {
+  const hasResponse = ({ errors }: FoundLogin): boolean =>
+    errors.filter(({ code }) => code === "host-unreachable").length < search.nodes.length;
+  const direct = { ...(await tryAccounts(search)), usesNames: false };
+  if (hasResponse(direct) || search.nodes.every(({ name, host }) => name === host)) return direct;
+  const nodes = search.nodes.map(({ name }) => ({ name, host: name }));
+  const named = { ...(await tryAccounts({ ...search, nodes })), usesNames: true };
+  return hasResponse(named) ? named : direct;
+}
+
+/**
+ * Under sudo, the keys can be the invoking user's or root's, so if the preferred account reaches no node, the other one is tried.
+ * Unknown host keys are resolved here, because that of a jump host hides whether the nodes respond.
+ */
+async function tryAccounts(search: LoginSearch): Promise<Omit<FoundLogin, "usesNames">> {
   const opened: SshHost[] = [];
-  const byName = { ...search, nodes: search.nodes.map(({ name }) => ({ name, host: name })) };
-  const tryHosts = async (given: DraftSsh, chosen: LoginSearch): Promise<Attempt> => {
-    const ssh = await withRemoteUser(given, chosen);
-    const hosts = openHosts(ssh, chosen);
-    opened.push(...hosts);
-    return { ssh, usesNames: chosen === byName, failures: await tryLogins(hosts, search) };
-  };
-  const hasResponse = ({ failures }: Attempt): boolean =>
-    failures.filter(({ error }) => error.code === "host-unreachable").length < search.nodes.length;
   const attempt = async (given: DraftSsh): Promise<Attempt> => {
-    const direct = await tryHosts(given, search);
-    if (hasResponse(direct) || search.nodes.every(({ name, host }) => name === host)) return direct;
-    const named = await tryHosts(given, byName);
-    return hasResponse(named) ? named : direct;
+    const ssh = await withRemoteUser(given, search);
+    const hosts = openHosts(ssh, search);
+    opened.push(...hosts);
+    return { ssh, failures: await tryLogins(hosts, search) };
   };
   const hasLogin = ({ failures }: Attempt): boolean => failures.length < search.nodes.length;
   try {
@@ -58,8 +59,8 @@ export async function findLogin(search: LoginSearch): Promise<FoundLogin> {
     const second = triesOther
       ? await attempt({ ...search.ssh, asInvokingUser: !search.ssh.asInvokingUser })
       : first;
-    const { ssh, usesNames, failures } = hasLogin(second) ? second : first;
-    return { ssh, usesNames, errors: (await resolveHostKeys(failures, search)).map(({ error }) => error) };
+    const { ssh, failures } = hasLogin(second) ? second : first;
+    return { ssh, errors: (await resolveHostKeys(failures, search)).map(({ error }) => error) };
   } finally {
     await inParallel(opened, maxConcurrentNodes, (host) => host.close());
   }
