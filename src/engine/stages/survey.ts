@@ -73,7 +73,7 @@ export interface ApiSearch {
  * @throws AppError if the connection to the API is lost
  */
 export async function searchApi(request: ApiSearch): Promise<StageSearchResult> {
-  const { rule, sources } = request;
+  const { rule, sources, at } = request;
   const unchecked: UncheckedItem[] = [];
   const { stale, ...leaves } = await findObjects(request, unchecked);
   const copies = await withApproval(stale, request);
@@ -81,7 +81,7 @@ export async function searchApi(request: ApiSearch): Promise<StageSearchResult> 
   const running = await readRunning(request, rule.workloads, unchecked);
   if (running === null) return { copies, ...leaves, workloads: [], unchecked };
   request.observer?.onPods(running.pods);
-  const input = { rule: rule.workloads, sources, running, copies: copies.map(({ copy }) => copy) };
+  const input = { rule: rule.workloads, sources, running, at, copies: copies.map(({ copy }) => copy) };
   const workloads = selectWorkloads(input);
   for (const name of rule.workloads.named) {
     if (!workloads.some(({ workload }) => isSameObject(workloadObject(workload), name)))

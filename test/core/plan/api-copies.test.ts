@@ -5,6 +5,7 @@ import { copyFindings } from "../../../src/core/checks/verify/api-copies.ts";
 import { tryParseObjectName } from "../../../src/core/model/cluster/api-object.ts";
 import type { Pod } from "../../../src/core/model/cluster/pod.ts";
 import type { Workload } from "../../../src/core/model/cluster/workload.ts";
+import type { PublishedCa } from "../../../src/core/model/pki/ca-copies.ts";
 import type { StaleCopy, WorkloadRule } from "../../../src/core/model/plan/stage.ts";
 import type { Json } from "../../../src/core/model/untrusted-json.ts";
 import { parseCertificate } from "../../../src/core/pki/certificate.ts";
@@ -200,6 +201,7 @@ describe("a pod that holds the old CA", () => {
     rule: Partial<WorkloadRule> = {},
     change: Partial<Pod> = {},
     copies: readonly StaleCopy[] = [],
+    published: readonly PublishedCa[] = [],
   ) {
     const ca = {
       ...toSource("ca", made.ca),
@@ -215,12 +217,13 @@ describe("a pod that holds the old CA", () => {
       caLoadedAt: now - 20 * day,
       ...change,
     };
-    const running = { pods: [pod], published: [], loopbacks: new Map() };
+    const running = { pods: [pod], published, loopbacks: new Map() };
     return selectWorkloads({
       rule: { oldCa: "kube-system", named: [], ...rule },
       sources: { authorities: [ca], leaves: [] },
       copies,
       running,
+      at: now,
     })[0];
   }
 
@@ -246,6 +249,20 @@ describe("a pod that holds the old CA", () => {
   it("is not affected if it mounts no token, or was created after the renewal", () => {
     expect(decide({}, { oldCa: "all" }, { mountsCa: false })).toBeUndefined();
     expect(decide({}, { oldCa: "all" }, { createdAt: now, caLoadedAt: now })).toBeUndefined();
+  });
+
+  it.each([
+    ["affected if the API records no write", null, true],
+    ["affected if the API records only the creation, as before Kubernetes 1.25", now - 20 * day, true],
+    ["not affected if the API records an earlier write", now - 60_000, false],
+  ])("and was created a second ago is %s", (_, writtenAt, isAffected) => {
+    const createdAt = now - 20 * day;
+    const { notBefore } = toSource("ca", made.ca).certificate;
+    const published = { namespace: "shop", pem: "", createdAt, writtenAt };
+    const young = { createdAt: now - 1000, caLoadedAt: now - 1000 };
+
+    expect(notBefore).toBeLessThan(young.createdAt);
+    expect(decide({}, { oldCa: "all" }, young, [], [published]) !== undefined).toBe(isAffected);
   });
 
   it("is not restarted before its namespace has the new certificate", () => {

@@ -86,11 +86,13 @@ interface WorkloadInput {
   readonly sources: CopySources;
   readonly copies: readonly StaleCopy[];
   readonly running: RunningPods;
+  /** The current time in ms since the epoch. */
+  readonly at: number;
 }
 
 /** Returns the workloads whose pods hold an outdated certificate, each with the decision whether to restart it. */
 export function selectWorkloads(input: WorkloadInput): readonly FoundWorkload[] {
-  const { rule, sources, copies, running } = input;
+  const { rule, sources, copies, running, at } = input;
   const ca = sources.authorities.find(({ name }) => name === clusterCaName);
   const updated = new Map(
     copies.filter(({ verdict }) => verdict === "update").map((one) => [formatObjectName(one.object), one]),
@@ -104,7 +106,7 @@ export function selectWorkloads(input: WorkloadInput): readonly FoundWorkload[] 
     const hasOldCa = (pod: Pod): boolean =>
       ca !== undefined &&
       pod.mountsCa &&
-      (unpublished !== undefined || mayHoldOldCa(pod, ca, published.get(workload.namespace)));
+      (unpublished !== undefined || mayHoldOldCa(pod, ca, published.get(workload.namespace), at));
     const isNamed = isNamedWorkload(workload, rule.named);
     const stale = pods.filter(
       (pod) =>
@@ -133,9 +135,11 @@ export function selectWorkloads(input: WorkloadInput): readonly FoundWorkload[] 
   });
 }
 
-function mayHoldOldCa(pod: Pod, ca: CopySource, published: PublishedCa | undefined): boolean {
+function mayHoldOldCa(pod: Pod, ca: CopySource, published: PublishedCa | undefined, at: number): boolean {
   if (isPending(ca)) return true;
-  const since = availableSince(ca.certificate, published);
+  const earliest = availableSince(ca.certificate, published);
+  // Before Kubernetes 1.25, the API does not record when a value changed. The run that renews the CA has just waited for that change.
+  const since = ca.replaces !== undefined && earliest === ca.certificate.notBefore ? at : earliest;
   if (pod.createdAt >= since) return false;
   // In the run that renews the CA, a container that is not running may be failing because of the old one.
   return pod.caLoadedAt === null ? ca.replaces !== undefined : pod.caLoadedAt < since + volumeDelayMs;
