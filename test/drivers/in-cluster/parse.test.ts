@@ -112,6 +112,14 @@ describe("a Secret", () => {
     expect(parseSecret(caPem, { type })).toBeNull();
   });
 
+  it.each([
+    ["at the recorded time", valid.notBefore + 60_000, valid.notBefore + 60_000],
+    ["after its certificate was issued, although Kubernetes 1.24 kept an earlier time", 0, valid.notBefore],
+  ])("was last written %s", (_, recorded, expected) => {
+    const write = { manager: "helm", time: new Date(recorded).toISOString(), fieldsV1: { "f:data": {} } };
+    expect(parseSecret(leafPem + caPem, { metadata: { managedFields: [write] } })?.writtenAt).toBe(expected);
+  });
+
   it("loses the annotations that can hold a key", () => {
     const annotations = {
       "kubectl.kubernetes.io/last-applied-configuration": "{}",

@@ -45,7 +45,7 @@ export function toStoredObject(item: DataObject, options: StoredOptions): Stored
   if (fields.length === 0 && !emptyFields.some(({ key }) => certificateName.test(key))) return null;
   const metadata = toObjectMetadata({ group: "", version: "v1", resource }, item.metadata);
   if (isPublished(metadata.ref, item)) return null;
-  const writtenAt = isServing ? findLastWrite(item) : null;
+  const writtenAt = isServing ? estimateLastWrite(item, fields) : null;
   return {
     metadata,
     type,
@@ -55,6 +55,13 @@ export function toStoredObject(item: DataObject, options: StoredOptions): Stored
     ...(emptyFields.length > 0 && { emptyFields }),
     ...(writtenAt !== null && { writtenAt }),
   };
+}
+
+/** The recorded time may be too early, but a certificate is not stored before it is issued. */
+function estimateLastWrite(item: DataObject, fields: readonly StoredField[]): number | null {
+  const recorded = findLastWrite(item);
+  const issued = fields.flatMap(({ certificates }) => certificates.map(({ notBefore }) => notBefore));
+  return recorded === null ? null : Math.max(recorded, ...issued);
 }
 
 /** Returns false for an unparsed ConfigMap that cannot hold PEM data. Most cannot, and skipping them is cheaper than parsing them. */

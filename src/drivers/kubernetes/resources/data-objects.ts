@@ -68,7 +68,10 @@ function isText(bytes: Uint8Array): boolean {
   return Buffer.compare(Buffer.from(Buffer.from(bytes).toString("utf8")), bytes) === 0;
 }
 
-/** Returns the last write by a manager of the data. That write may have changed only another field of the same manager. */
+/**
+ * Returns the last write by a manager of the data. That write may have changed only another field of the same manager.
+ * Before Kubernetes 1.25, the time stays the same when a manager changes a value that it already owns.
+ */
 export function findLastWrite(item: DataObject): number | null {
   const times = item.metadata.managedFields.flatMap(({ fieldsV1, time }) => {
     const owned = fieldsV1 ?? {};
