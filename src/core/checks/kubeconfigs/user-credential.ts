@@ -22,6 +22,11 @@ export function isComponentUser(user: string): boolean {
 
 const networkPluginUser = /^(?:system:)?(?:calico|cilium|flanneld?|kube-router)(?:-|$)/;
 
+/** Checks for the user of a program that runs on every node with the same identity. */
+export function isNodeAgentUser(user: string): boolean {
+  return user === "system:kube-proxy" || networkPluginUser.test(user);
+}
+
 /**
  * Checks whether a certificate works only as a client, and not as a component. Guides for openssl and cfssl give a user every
  * usage, but a server also needs a SAN.

@@ -1,6 +1,6 @@
-// Repairs a node that has missed the renewal of a CA whose key is not available. Pure.
+// Repairs a node that has missed the renewal of a CA. Pure.
 import { isRenewalOf } from "../../checks/certificates/ca-copies.ts";
-import type { AuthorityFacts, Facts } from "../../checks/facts.ts";
+import { type AuthorityFacts, type Facts, workerFlag } from "../../checks/facts.ts";
 import { formatAddress } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { FileRepair } from "../../model/checks/next-step.ts";
@@ -8,14 +8,18 @@ import { distinctBy } from "../../model/distinct.ts";
 import { isExpired, isNotYetValid } from "../../model/pki/validity.ts";
 import { isDueAuthority } from "./situation.ts";
 
-/** Returns the repairs that copy the renewed CA certificate from another node. With the key, `renew --ca` updates all nodes. */
+/**
+ * Returns the repairs that copy the renewed CA certificate from another node. With the key, `renew --ca` updates all nodes instead,
+ * unless only workers need it: that run restarts the control plane.
+ */
 export function copyRenewedAuthorities(facts: Facts, findings: readonly AnyFinding[]): readonly FileRepair[] {
   const candidates = [...facts.authorities.values()].filter(isAloneInFile);
   const due = distinctBy(findings.filter(isDueAuthority), ({ address }) => formatAddress(address));
+  const isOnlyOnWorkers = due.every(({ node }) => workerFlag(facts, node).isWorker);
   return due.flatMap(({ slot: id, params }): readonly FileRepair[] => {
     const own = candidates.find(({ slot }) => slot.id === id);
     const old = own?.signing;
-    if (!own || !old || params.key !== undefined) return [];
+    if (!own || !old || (params.key !== undefined && !isOnlyOnWorkers)) return [];
     const source = candidates.find(
       ({ signing }) =>
         signing !== null &&

@@ -12,6 +12,7 @@ import { listLostForRestarts } from "./damage-steps.ts";
 import { classifyDamagedLeaves, repairInstallerCopies } from "./damaged-leaves.ts";
 import { findDispute } from "./disputed-files.ts";
 import { copyRenewedAuthorities } from "./missed-ca-renewal.ts";
+import { copyNodeAgentFiles } from "./node-agent-repairs.ts";
 import {
   candidates,
   copiesStep,
@@ -34,7 +35,13 @@ export function recoveryStep(situation: SituationWithFacts): NextStep {
   const leaves = classifyDamagedLeaves(facts, onNodes, situation.plan);
   // Until the damaged CAs are repaired, it is unknown which copy is right and whether a node has the key.
   const outdated = shared.length === 0 ? copyRenewedAuthorities(facts, onNodes) : [];
-  const repairs = [...shared.filter((one) => one.code !== "lost"), ...outdated, ...leaves.repairs];
+  const ofAgents = shared.length === 0 ? copyNodeAgentFiles(facts, leaves.repairs) : [];
+  const repairs = [
+    ...shared.filter((one) => one.code !== "lost"),
+    ...outdated,
+    ...leaves.repairs,
+    ...ofAgents,
+  ];
   // The manifests name the files. Without one, a file may only seem to be missing from its default path.
   const unparsed = resolve(findings.find(({ code }) => code === "manifest-broken"));
   // These can wait, but cost no further step if files are copied anyway.
