@@ -87,6 +87,7 @@ export type Together =
   | { readonly away: readonly string[] }
   | "all"
   | "one-by-one"
+  | "one-by-one-with-quorum"
   | "alone"
   | "own"
   | "same-authority";

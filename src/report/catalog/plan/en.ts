@@ -237,7 +237,8 @@ const head = {
       return `Scope:     this node; etcd has ${together.members} members: if the others have expired too, renew all control-plane nodes in one run`;
     const how = {
       all: "all control-plane nodes together",
-      "one-by-one": "one control-plane node at a time; etcd keeps its quorum",
+      "one-by-one": "one control-plane node at a time",
+      "one-by-one-with-quorum": "one control-plane node at a time; etcd keeps its quorum",
       "same-authority":
         "this node; any other nodes also need the new CA certificate: run the same command with -f FILE",
       own: "this hosted control plane only; others in the hosting cluster have their own certificates",

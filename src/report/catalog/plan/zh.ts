@@ -57,7 +57,8 @@ export const plan: typeof english = {
         return `范围：    仅本节点；etcd 有 ${together.members} 个成员，若其他成员也已过期，所有控制平面节点必须一起续期`;
       const how = {
         all: "所有控制平面节点，一起处理",
-        "one-by-one": "所有控制平面节点，逐个处理，etcd 始终保持法定人数",
+        "one-by-one": "所有控制平面节点，逐个处理",
+        "one-by-one-with-quorum": "所有控制平面节点，逐个处理，etcd 始终保持法定人数",
         "same-authority": "仅本节点；如有其他节点，也需要这张新的 CA 证书：同一命令加上 -f FILE",
         own: "仅此托管控制平面；宿主集群中的其他控制平面各有自己的证书",
         alone: "仅本节点；如有其他控制平面节点，各自的证书也要在其节点上续期",

@@ -126,5 +126,7 @@ function coordinationOf({ nodes, notices, profile }: Plan): Together {
   if (notices.some(({ code }) => code === "authority-elsewhere")) return "same-authority";
   if (planCapabilities({ profile }).runsWorkloads) return "own";
   if (nodes === undefined) return "alone";
-  return nodes.order === "outage" ? "all" : "one-by-one";
+  if (nodes.order === "outage") return "all";
+  const mayLoseQuorum = nodes.acceptOutage || [1, 2].includes(nodes.members.length);
+  return mayLoseQuorum ? "one-by-one" : "one-by-one-with-quorum";
 }
