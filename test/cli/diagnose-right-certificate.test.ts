@@ -4,12 +4,13 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { runCli } from "../support/cli.ts";
-import { controlPlane, edit } from "../support/control-plane.ts";
+import { authorityIn, controlPlane, edit } from "../support/control-plane.ts";
 import { controlPlaneNodes, damagedCluster, makeTrees } from "../support/damaged-cluster.ts";
 import { type Answer, causes, diagnosed, follow } from "../support/diagnosis.ts";
 import { newAuthority, newLeaf, pairFiles } from "../support/installations.ts";
 import { makeKubeaszCluster } from "../support/kubeasz-cluster.ts";
 import { issueCertificatePem, k3sTls, treeOf } from "../support/owned-node.ts";
+import { expiredClient, kubeconfigFor, put, putPair } from "../support/unlisted-leaves.ts";
 
 const kubectl = "Unable to connect to the server: x509:";
 const untrusted = "certificate signed by unknown authority";
@@ -165,5 +166,25 @@ describe("kubectl fails with a manifest URL", () => {
     const answer = await diagnosed(join(folder, "m1"), `${command}\n${kubectl} ${untrusted}`);
 
     expect(causes(answer)).toEqual(["unknown-authority confirmed"]);
+  });
+});
+
+describe("a user's kubeconfig has expired", () => {
+  it("is not blamed for another program's error, and the next step renews only what it names", async () => {
+    const root = await controlPlane();
+    await follow(`perennial renew --all --root ${root}`);
+    const pair = await expiredClient(authorityIn(root, "ca"));
+    put(root, "home/alice/.kube/config", kubeconfigFor(root, pair));
+    putPair(root, ["etc/agent/a.crt", "etc/agent/a.key"], await expiredClient(authorityIn(root, "etcd/ca")));
+    const line =
+      'Jan 04 04:47:00 m1 kube-proxy[812]: E0104 04:47:00.000000 812 reflector.go:205] "Failed to watch" err="failed to list *v1.Node: Unauthorized"';
+
+    const { diagnoses, next } = await diagnosed(root, line);
+
+    const refused = diagnoses.filter(({ cause }) => cause === "credentials-refused");
+    expect(refused).toHaveLength(1);
+    expect(refused[0]?.certificates.map(({ name }) => name)).not.toContain("home/alice/.kube/config");
+    expect(next.command).toContain("renew m1/etc/agent/a.crt");
+    expect(next.message).toContain("the named certificates");
   });
 });

@@ -3,6 +3,7 @@ import type { CauseCode, Evidence, Symptom } from "../../model/checks/diagnosis.
 import type { FindingCode } from "../../model/checks/finding.ts";
 import { isExpired } from "../../model/pki/validity.ts";
 import type { SlotFacts } from "../facts.ts";
+import { findPersonalUser } from "../kubeconfigs/user-credential.ts";
 import { findCandidateSlotNames } from "./candidate-slots.ts";
 import { type DiagnosisDraft, logEvidence } from "./draft.ts";
 import { evaluatePreviousCluster } from "./evaluate-kubeconfigs.ts";
@@ -119,7 +120,7 @@ export function evaluatePeerRejection(
   const log = logEvidence(symptom);
   const cause = "credentials-refused";
   if (node === null) return [{ cause, certainty: "possible", evidence: [log, { code: "no-facts" }] }];
-  const names = findCandidateSlotNames(symptom) ?? allNames(node);
+  const names = findCandidateSlotNames(symptom) ?? listPossibleNames(symptom, node);
   const findings = fatalFindings(node, names);
   if (findings.length > 0) {
     const certificates = findings.map((finding) => findConcernedCertificate(node, finding));
@@ -140,7 +141,7 @@ export function evaluateVerificationFailure(
   const log = logEvidence(symptom);
   const base = { cause: "certificate-refused", refusal: "refused" } as const;
   if (node === null) return [{ ...base, certainty: "likely", evidence: [log, { code: "no-facts" }] }];
-  const names = findCandidateSlotNames(symptom) ?? allNames(node);
+  const names = findCandidateSlotNames(symptom) ?? listPossibleNames(symptom, node);
   const findings = fatalFindings(node, names);
   const slots = slotsNamed(node, names);
   if (findings.length === 0 && isObsoleteError(symptom, node, slots)) return [];
@@ -150,6 +151,10 @@ export function evaluateVerificationFailure(
   return [{ ...base, certainty, certificates, evidence: [...evidence, log] }];
 }
 
-function allNames({ facts }: NodeKnowledge): readonly string[] {
-  return [...new Set([...facts.slots.values()].map(({ slot }) => slot.name))];
+/** A named program other than kubectl does not present a person's certificate. */
+function listPossibleNames({ component }: Symptom, { facts }: NodeKnowledge): readonly string[] {
+  const slots = [...facts.slots.values()].filter(
+    (one) => component === null || findPersonalUser(facts, one) === null,
+  );
+  return [...new Set(slots.map(({ slot }) => slot.name))];
 }

@@ -39,11 +39,11 @@ const scopeNotes = {
 
 export const stepNotesEn: StepNotes = {
   none: () => "Nothing to do, based on what was read.",
-  renew: ({ slots, sans, scope }) =>
+  renew: ({ slots, sans, scope, renewal }) =>
     sans.length > 0
       ? `reissues the certificate with ${sans.join(", ")} added, after you confirm the plan${scope === undefined ? "" : scopeNotes[scope]}`
-      : slots.length > 0
-        ? "reissues the certificate after you confirm the plan"
+      : (renewal?.slots ?? slots).length > 0
+        ? "reissues the named certificates after you confirm the plan"
         : "renews all expired or expiring certificates after you confirm the plan",
   recreate: ({ authority }) =>
     `after you confirm, restores CA ${authority} from a backup or creates a new CA, and renews certificates that are due. If another control-plane node has the CA, copy it instead`,

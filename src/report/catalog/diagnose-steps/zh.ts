@@ -32,10 +32,10 @@ const scopeNotes = {
 
 export const stepNotesZh: StepNotes = {
   none: () => "从已读取的内容看，无需处理。",
-  renew: ({ slots, sans, scope }) =>
+  renew: ({ slots, sans, scope, renewal }) =>
     sans.length > 0
       ? `重新签发证书并加入 ${sans.join("、")}；确认计划后才执行${scope === undefined ? "" : scopeNotes[scope]}`
-      : slots.length > 0
+      : (renewal?.slots ?? slots).length > 0
         ? "重新签发证书；确认计划后才执行"
         : "续期所有已过期或即将过期的证书；确认计划后才执行",
   recreate: ({ authority }) =>
