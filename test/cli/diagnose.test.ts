@@ -522,7 +522,7 @@ describe("the screen", () => {
 
   it("of the bare command stays short if there are no problems", async () => {
     const { code, out } = await runCli(["--root", fixture(validTree)], { now });
-    expect([code, out.split("\n").length]).toEqual([0, 7]);
+    expect([code, out.split("\n").length]).toEqual([0, 8]);
   });
 });
 

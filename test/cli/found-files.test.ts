@@ -2,7 +2,7 @@
 import { chmodSync, cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { certificatePem, makeAuthority } from "../../src/lab/lab-issuer.ts";
+import { certificatePem, keyPem, makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { runCli } from "../support/cli.ts";
 import { authorityIn, controlPlane, day, findingsOf, pki, today } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
@@ -146,6 +146,78 @@ describe("a certificate that a cluster CA signed", () => {
     const start = "/usr/bin/telegraf -config-directory /etc/telegraf/telegraf.d";
     put(root, "etc/systemd/system/telegraf.service", `[Service]\nExecStart=${start}\n`);
     expect(changesOf(await planBy("--root", root))).toEqual({ [`m1/${pair[0]}`]: "renew" });
+  });
+
+  it("is renewed if haproxy loads its directory, but not because another setting names that", async () => {
+    const root = await controlPlane();
+    const pair = await expiredClient(authorityIn(root, "etcd/ca"));
+    for (const path of ["etc/edge/certs/a.pem", "etc/edge/single", "etc/edge/spare/b.pem"])
+      put(root, path, Buffer.concat([certificatePem(pair), keyPem(pair)]));
+    const settings = "crt-base /etc/edge/spare\n bind :443 ssl crt /etc/edge/certs/ crt /etc/edge/single\n";
+    put(root, "etc/edge/edge.cfg", settings);
+    put(
+      root,
+      "etc/systemd/system/edge.service",
+      "[Service]\nExecStart=/sbin/haproxy -f /etc/edge/edge.cfg\n",
+    );
+
+    expect(changesOf(await planBy("--root", root))).toEqual({
+      "m1/etc/edge/certs/a.pem": "renew",
+      "m1/etc/edge/single": "renew",
+    });
+    expect((await cli("check", "--root", root)).out).not.toContain("Not checked");
+  });
+
+  it("is renewed for a cron job, unless it is in a user's home", async () => {
+    const root = await controlPlane();
+    const [own, ...ofUsers] = ["etc/backup/kubeconfig", "home/erin/.kube/config", "home/erin/kubeconfig"];
+    const text = kubeconfigFor(root, await expiredClient(authorityIn(root, "ca")));
+    for (const [index, path] of [own, ...ofUsers].entries()) {
+      put(root, path, text);
+      put(root, `etc/cron.d/job${index}`, `0 3 * * * erin kubectl --kubeconfig /${path} get pods\n`);
+    }
+
+    expect(await cli("renew", "--root", root, "--yes")).toMatchObject({ code: 3 });
+
+    expect(await listProblems(root)).toEqual(ofUsers.map((path) => `certificate-expired ${path}`));
+  });
+
+  it("is reported if it is missing, and a kubeconfig expects it among the cluster's files", async () => {
+    const root = await controlPlane();
+    const referTo = (path: string): string =>
+      tokenKubeconfig(read(root, "etc/kubernetes/pki/ca.crt")).replace(
+        "token: example",
+        `client-certificate: ${path}`,
+      );
+    put(root, "etc/logger/kubeconfig", referTo("/etc/kubernetes/pki/gone.crt"));
+    put(root, "etc/kubernetes/relative.kubeconfig", referTo("pki/gone.crt"));
+    put(root, "etc/agent/kubeconfig", referTo("/only/in/container.crt"));
+
+    expect((await listProblems(root)).toSorted()).toEqual([
+      '"reference" etc/kubernetes/relative.kubeconfig',
+      '"reference" etc/logger/kubeconfig',
+    ]);
+  });
+
+  it("may be in a keystore next to any of the cluster's certificates", async () => {
+    const root = await controlPlane();
+    const pair = await expiredClient(authorityIn(root, "ca"));
+    put(root, "etc/java/client.cer", pair.certificateDer);
+    putPair(root, ["etc/kafka/client.crt", "etc/kafka/client.key"], pair);
+    for (const name of ["java", "kafka", "tomcat"]) put(root, `etc/${name}/client.p12`, "0");
+
+    const gaps = (await findingsOf(root, Date.now())).filter(({ code }) => code === "search-incomplete");
+
+    expect(gaps.map(({ name }) => name)).toEqual(["etc/java/client.p12", "etc/kafka/client.p12"]);
+  });
+
+  it("may be outside the search, which a healthy result says", async () => {
+    const root = await controlPlane();
+    await cli("renew", "--all", "--root", root, "--yes");
+    for (const command of [[], ["check"]]) {
+      const { code, out } = await cli(...command, "--root", root);
+      expect([code, out]).toEqual([0, expect.stringContaining("not the whole disk")]);
+    }
   });
 
   it.each(["/agent", "/agent/kubeconfig"])(

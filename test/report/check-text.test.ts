@@ -29,9 +29,9 @@ front-proxy-ca          Nov 19, 2036 15:35 UTC   9y              no${"      "}
 `;
 
 describe("check as text", () => {
-  it("prints kubeadm's two tables byte for byte, then one line", () => {
+  it("prints kubeadm's two tables byte for byte, then the scope and the result", () => {
     expect(renderCheck(validCheck(), plain)).toBe(
-      `${kubeadmText}\n${en.check.allWell(10, 3, "m1", validAt)}${en.check.firstEnd("admin.conf", Date.parse("2027-11-22T15:35Z"), "364d")}\n`,
+      `${kubeadmText}\n${en.check.searched}\n${en.check.allWell(10, 3, "m1", validAt)}${en.check.firstEnd("admin.conf", Date.parse("2027-11-22T15:35Z"), "364d")}\n`,
     );
   });
 

@@ -93,6 +93,19 @@ export function credentialPaths(text: string, directory: string): readonly PathI
   );
 }
 
+/** Returns the values of haproxy's `crt` that may be directories. haproxy loads every certificate in such a directory. */
+export function certificateDirectories(text: string): readonly PathInText[] {
+  return withoutComments(text)
+    .split("\n")
+    .flatMap((content, index) =>
+      [...content.matchAll(/(?<=[ \t]crt[ \t]{1,8})\/[\w.@+/-]+/g)].map(([path]) => ({
+        path,
+        line: index + 1,
+      })),
+    )
+    .filter(({ path }) => !credentialEnding.test(path));
+}
+
 /**
  * Removes comments from a configuration file and keeps the line breaks. A block comment is recognized only at the start of a
  * line, because the same characters are common in URL patterns.

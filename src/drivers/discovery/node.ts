@@ -63,7 +63,7 @@ import { readPods } from "./processes/static-pods.ts";
 import { selectNodeAuthorities, selectNodeCertificates, isEtcdRunByUnit } from "./profile-parts.ts";
 import { findIdentifyingFile } from "./recognize.ts";
 import { withFoundFiles } from "./search/found-files.ts";
-import { selectUserFiles, withoutUserFiles } from "./search/user-files.ts";
+import { selectUserFiles, separateUserFiles } from "./search/user-files.ts";
 
 /**
  * Checks whether a profile (the description of a Kubernetes distribution) matches the node. The node must satisfy the profile's detection
@@ -203,7 +203,7 @@ export async function discoverNode(
       : [];
   const socket = runtimeEndpointOf(kubelet)?.replace(/^unix:(?:\/\/)?/, "");
   const pods = await findMountingPods(view, processes, socket);
-  const services = await withoutUserFiles(discovery, processes, authorities);
+  const { services, ofUsers } = await separateUserFiles(discovery, processes, authorities);
   const ofProcesses = await namedSlots(discovery, services, pathsOf(shown, authorities));
   // The plugins' directories have their own rules for copies.
   const podFiles = pods.flatMap(({ files }) => files).filter(({ path }) => !isInPluginDirectory(path));
@@ -238,7 +238,7 @@ export async function discoverNode(
       ...adoption,
       isControlPlane,
       named: files.flatMap(({ role, path }) => (role === "certificate" ? path : [])),
-      userFiles,
+      userFiles: [...userFiles, ...ofUsers],
     },
     [
       ...slots,

@@ -22,7 +22,7 @@ declare module "../../model/checks/finding.ts" {
     /** No Kubernetes component uses the file. `owner` is the node whose etcd certificate an installer has copied here. */
     "found-file-unusable": {
       readonly path: string;
-      readonly fault: "damaged" | "other-issuer" | "expired" | "key";
+      readonly fault: "damaged" | "other-issuer" | "expired" | "key" | "reference";
       readonly owner?: string;
     };
     "search-incomplete": { readonly path: string; readonly limit: SearchGap["cause"] };
@@ -30,13 +30,15 @@ declare module "../../model/checks/finding.ts" {
 }
 
 export function checkFoundFiles(facts: Facts, withinMs: number): readonly AnyFinding[] {
+  const directories = listClusterDirectories(facts);
   return [
     ...checkCaCopies(facts, withinMs),
     ...checkFoundCertificates(facts, withinMs),
-    ...checkNeighbors(facts),
+    ...checkNeighbors(facts, directories),
+    ...checkReferences(facts),
     ...checkKeys(facts),
     ...checkFilesOfOtherNodes(facts),
-    ...checkGaps(facts),
+    ...checkGaps(facts, directories),
   ];
 }
 
@@ -51,9 +53,13 @@ export function isAboutFoundFile({ code, slot }: AnyFinding, facts: Facts | null
 /** Directories that many programs share, so that a file there says nothing about its neighbors. */
 const sharedDirectory = /^\/etc(?:\/ssl(?:\/certs|\/private)?|\/pki\/tls\/\w+)?\/$|\/\.kube\/$/;
 
-function checkNeighbors(facts: Facts): readonly AnyFinding[] {
+/** Returns the keys of the directories that hold a certificate of the cluster. */
+function listClusterDirectories(facts: Facts): ReadonlySet<string> {
   const { foundFiles = [], slots, authorities } = facts;
-  if (foundFiles.length === 0) return [];
+  const anchors = [...authorities.values()].flatMap(({ signing }) => signing ?? []);
+  const inDer = foundFiles
+    .filter((file) => file.state === "der" && chainsToAnchor(file.certificate, [], anchors))
+    .map(({ address }) => ({ address, link: null }));
   const ofCluster = [...slots.values()].filter(
     ({ slot }) =>
       slot.management === "renew" ||
@@ -61,13 +67,20 @@ function checkNeighbors(facts: Facts): readonly AnyFinding[] {
       slot.foundKey !== undefined ||
       slot.ownerProcedures !== undefined,
   );
-  const directories = new Set(
-    [...[...ofCluster, ...authorities.values()].flatMap(({ objects }) => objects), ...listCaFiles(facts)]
+  return new Set(
+    [
+      ...[...ofCluster, ...authorities.values()].flatMap(({ objects }) => objects),
+      ...listCaFiles(facts),
+      ...inDer,
+    ]
       .flatMap(({ address, link }) => [address, { ...address, path: link ?? address.path }])
       .filter(({ path }) => !sharedDirectory.test(path.replace(/[^/]*$/, "")))
       .map(toDirectoryKey),
   );
-  return foundFiles
+}
+
+function checkNeighbors(facts: Facts, directories: ReadonlySet<string>): readonly AnyFinding[] {
+  return (facts.foundFiles ?? [])
     .filter(
       ({ address, state }) =>
         directories.has(toDirectoryKey(address)) || (state === "damaged" && isInHome(address.path)),
@@ -111,6 +124,17 @@ function hasFormerIssuer({ authorities }: Facts, [leaf, ...chain]: readonly Cert
   return isNamed && !chainsToAnchor(leaf, chain, anchors);
 }
 
+function checkReferences({ inventory }: Facts): readonly AnyFinding[] {
+  return inventory.nodes.flatMap(({ node, search }) =>
+    (search?.incompleteKubeconfigs ?? []).map((path) =>
+      createFileFindingFactory(fileAddress(node, path))("found-file-unusable", "warning", {
+        path,
+        fault: "reference",
+      }),
+    ),
+  );
+}
+
 function checkKeys({ slots }: Facts): readonly AnyFinding[] {
   return [...slots.values()]
     .filter(({ slot }) => slot.foundKey === "unusable")
@@ -140,9 +164,12 @@ function checkFilesOfOtherNodes(facts: Facts): readonly AnyFinding[] {
 }
 
 /** These are only notes, because the files that the control plane needs are read by their paths. */
-function checkGaps({ inventory }: Facts): readonly AnyFinding[] {
+function checkGaps({ inventory }: Facts, directories: ReadonlySet<string>): readonly AnyFinding[] {
+  const isNearCluster = (address: Address): boolean =>
+    address.path.startsWith("/etc/kubernetes/") || directories.has(toDirectoryKey(address));
   return inventory.nodes.flatMap(({ node, search, unlistedDirectories = [] }) =>
     (search?.gaps ?? [])
+      .filter(({ path, cause }) => cause !== "keystore" || isNearCluster(fileAddress(node, path)))
       .filter((gap) => !unlistedDirectories.some(({ path }) => path === gap.path))
       .map(({ path, cause }) => ({ path: escapeInvalidUtf8(path), limit: cause }))
       .map(({ path, limit }) =>

@@ -278,6 +278,8 @@ export interface NodeInventory extends Capabilities {
     readonly files: readonly Address[];
     readonly keys: readonly string[];
     readonly gaps: readonly SearchGap[];
+    /** The `files` that refer to a missing client certificate in a directory of the cluster's certificates. */
+    readonly incompleteKubeconfigs?: readonly string[];
   };
   readonly keyPairs: readonly KeyPairSlot[];
   readonly consumers: readonly Consumer[];

@@ -3,6 +3,7 @@
 import { posix } from "node:path";
 import { certificatesIn } from "../../../core/checks/observe.ts";
 import {
+  certificateDirectories,
   configurationOptions,
   configurationPaths,
   credentialOptions,
@@ -18,8 +19,9 @@ import type { FoundCommand } from "../processes/commands.ts";
 import { isSelfSigned } from "./adopt.ts";
 import { isClusterLeaf } from "./cluster-clients.ts";
 import { readCertificateFile } from "./find-issuer.ts";
+import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 import { findKey } from "./pem-copies.ts";
-import { type Reference, referencedTexts } from "./referenced-texts.ts";
+import { type Reference, type ReferencedText, referencedTexts } from "./referenced-texts.ts";
 
 /** The maximum number of paths examined per command. Keep in sync with docs/reference/discovery.md. */
 const maxPaths = 64;
@@ -142,13 +144,7 @@ async function candidatesOf(view: NodeView, command: FoundCommand): Promise<read
       source: command.source,
       field: "argv",
     })),
-    ...texts.flatMap(({ text, path: file, source }) =>
-      credentialPaths(text, posix.dirname(file)).map(({ path, line }) => ({
-        path,
-        source,
-        field: `line ${line}`,
-      })),
-    ),
+    ...(await Promise.all(texts.map((text) => listNamedPaths(view, text, onNode)))).flat(),
   ];
   const files = new Map<string, NamedFile>();
   for (const { path: written, ...origin } of named) {
@@ -164,4 +160,20 @@ async function candidatesOf(view: NodeView, command: FoundCommand): Promise<read
     });
   }
   return [...files.values()];
+}
+
+async function listNamedPaths(
+  view: NodeView,
+  { kind, text, path: file, source }: ReferencedText,
+  onNode: FoundCommand["onNode"],
+): Promise<readonly Pick<NamedFile, "path" | "source" | "field">[]> {
+  const directories = kind === "configuration" ? certificateDirectories(text).slice(0, maxPaths) : [];
+  const listed = directories.map(async ({ path, line }) => {
+    const directory = onNode(posix.join(path, "."));
+    const names = directory === null ? [] : await listDirectoryOrEmpty(view, directory);
+    return names.filter((name) => !name.startsWith(".")).map((name) => ({ path: `${path}/${name}`, line }));
+  });
+  return [...credentialPaths(text, posix.dirname(file)), ...(await Promise.all(listed)).flat()].map(
+    ({ path, line }) => ({ path, source, field: `line ${line}` }),
+  );
 }

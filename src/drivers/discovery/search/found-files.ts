@@ -12,6 +12,7 @@ import { hasClusterIssuer } from "../files/cluster-clients.ts";
 import { readCertificateFile } from "../files/find-issuer.ts";
 import { getSlotPath } from "../files/observed-slot.ts";
 import { noteName } from "../files/patterns.ts";
+import { selectIncompleteKubeconfigs } from "./incomplete-kubeconfigs.ts";
 import { withMemberAuthority } from "./installer-files.ts";
 import { searchNode } from "./search-node.ts";
 import { type LeafContext, withUntracedLeaves } from "./untraced-leaves.ts";
@@ -69,12 +70,18 @@ export async function withFoundFiles(
     ...authorities,
     ...notes.map(({ address }) => address.path),
   ]);
+  const incompleteKubeconfigs = await selectIncompleteKubeconfigs(
+    view,
+    others,
+    (path) => directories.has(posix.dirname(path)) && !reported.has(path),
+  );
   return {
     ...leaves,
     certificates: await withMemberAuthority(context, leaves.certificates),
     search: {
       files: [...others, ...bundles].map((path) => addressAt(view, path)),
       keys,
+      ...(incompleteKubeconfigs.length > 0 && { incompleteKubeconfigs }),
       gaps: gaps.filter(({ path }) => !reported.has(path) && !reported.has(posix.dirname(path))),
     },
   };

@@ -46,15 +46,11 @@ export async function searchNode(view: NodeView, known: readonly string[] = []):
   const usual = await Promise.all([searchIn(view, fixedDirectories), searchHomes(view), searchMounts(view)]);
   const missed = await listMissedDirectories(view, known, new Set(usual.flatMap(({ paths }) => paths)));
   const results = [...usual, await searchIn(view, missed)];
-  const isNearCluster = (path: string): boolean =>
-    path.startsWith("/etc/kubernetes/") || known.some((one) => posix.dirname(one) === posix.dirname(path));
   return {
     paths: distinct([...results.flatMap(({ paths }) => paths), ...(await pathsOfOthers(view))]),
     keys: distinct(results.flatMap(({ keys }) => keys)),
     gaps: distinctBy(
-      results
-        .flatMap(({ gaps }) => gaps)
-        .filter(({ path, cause }) => cause !== "keystore" || isNearCluster(path)),
+      results.flatMap(({ gaps }) => gaps),
       ({ path }) => path,
     ),
   };

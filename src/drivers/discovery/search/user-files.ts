@@ -3,7 +3,7 @@ import { chainsToAnchor } from "../../../core/checks/certificates/issuer-checks.
 import { mayBeOfUser } from "../../../core/checks/kubeconfigs/user-credential.ts";
 import type { ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
 import type { AuthoritySlot } from "../../../core/model/pki/inventory.ts";
-import { isInHome } from "../../../core/model/pki/kubeconfig-file.ts";
+import { isInHome, isInUserHome } from "../../../core/model/pki/kubeconfig-file.ts";
 import type { DiscoveryContext } from "../context.ts";
 import { readCertificateFile } from "../files/find-issuer.ts";
 import { listStartedByHand } from "../processes/other-processes.ts";
@@ -29,24 +29,28 @@ export async function selectUserFiles(
   return (await Promise.all(selected)).flat();
 }
 
-/** Removes users' credentials from the files of the processes that a person has started. Using one is no reason to renew it. */
-export async function withoutUserFiles(
+/**
+ * Separates users' credentials from the files of the processes that a person has started. Using one is no reason to renew it.
+ * Neither is a cron job that names a file in a user's home, because the job can outlast the user's access.
+ */
+export async function separateUserFiles(
   discovery: DiscoveryContext,
   processes: readonly ConfiguredProcess[],
   authorities: readonly AuthoritySlot[],
-): Promise<readonly ConfiguredProcess[]> {
+): Promise<{ readonly services: readonly ConfiguredProcess[]; readonly ofUsers: readonly string[] }> {
   const byHand = new Set(await listStartedByHand(discovery.view));
-  const remaining = processes.map(async (process) => {
-    if (!byHand.has(process.source)) return process;
-    const own = await selectUserFiles(
-      discovery,
-      process.files.map(({ path }) => path),
-      authorities,
-    );
-    return {
-      ...process,
-      files: process.files.filter(({ path, source }) => !own.includes(path) && !own.includes(source)),
-    };
+  const separated = processes.map(async (process) => {
+    const paths = process.files
+      .map(({ path }) => path)
+      .filter((path) => byHand.has(process.source) || (process.runBy === "cron" && isInUserDirectory(path)));
+    const own = await selectUserFiles(discovery, paths, authorities);
+    const files = process.files.filter(({ path, source }) => !own.includes(path) && !own.includes(source));
+    return { service: { ...process, files }, own };
   });
-  return Promise.all(remaining);
+  const results = await Promise.all(separated);
+  return { services: results.map(({ service }) => service), ofUsers: results.flatMap(({ own }) => own) };
+}
+
+function isInUserDirectory(path: string): boolean {
+  return path.startsWith("/home/") || isInUserHome(path);
 }

@@ -8,6 +8,7 @@ const faults = {
   "other-issuer": "was signed by another CA with the same name as the cluster's, so the cluster rejects it",
   expired: "has expired",
   key: "has a key file that is damaged or belongs to another certificate",
+  reference: "refers to a client certificate that does not exist",
 };
 
 const limits = {

@@ -8,6 +8,7 @@ const faults = {
   "other-issuer": "由另一个与集群 CA 同名的 CA 签发，集群会拒绝该证书",
   expired: "已过期",
   key: "的私钥文件已损坏或属于其他证书",
+  reference: "引用的客户端证书不存在",
 };
 
 const limits = {

@@ -15,7 +15,7 @@ import { coverageLines } from "./in-cluster-summary.ts";
 import { inClusterTables } from "./in-cluster-tables.ts";
 import { kubeconfigTable } from "./kubeconfig-table.ts";
 import { nextStepLines } from "./next-step-text.ts";
-import { gapLines } from "./unchecked-text.ts";
+import { gapLines, searchScopeLines } from "./unchecked-text.ts";
 
 /** Renders the complete output of `check`, with a trailing newline. */
 export function renderCheck(result: CheckResult, options: CheckTextOptions): string {
@@ -33,9 +33,6 @@ export function renderCheck(result: CheckResult, options: CheckTextOptions): str
     result.authorities.length > 0 ? authorityTable(context) : "",
     otherTable(context),
     kubeconfigTable(context),
-    wide && result.certificates.some(({ path }) => path.startsWith("/"))
-      ? `${wrapText(messages.check.searched, width ?? Number.POSITIVE_INFINITY)}\n`
-      : "",
     ...inClusterParts(result, options),
     renderFindings(result, options),
     `${renderCoverage(result, options)}${wrapText(summaryLine(result, options), options.width ?? Number.POSITIVE_INFINITY)}\n${renderNextStep(result, options)}`,
@@ -48,12 +45,10 @@ export function inClusterParts({ inCluster, at }: CheckResult, options: CheckTex
   return inCluster === undefined ? [] : inClusterTables(inCluster, { ...options, at });
 }
 
-/** Renders what the check inside the cluster covered, and what could not be checked. Each line ends with a newline. */
-export function renderCoverage(
-  result: CheckResult,
-  { lang, width = Number.POSITIVE_INFINITY }: CheckTextOptions,
-): string {
-  return [...coverageLines(result, lang), ...gapLines(result, lang)]
+/** Renders what the check covered, and what could not be checked. Each line ends with a newline. */
+export function renderCoverage(result: CheckResult, options: CheckTextOptions): string {
+  const { lang, width = Number.POSITIVE_INFINITY } = options;
+  return [...searchScopeLines(result, options), ...coverageLines(result, lang), ...gapLines(result, lang)]
     .map((line) => `${wrapText(line, width)}\n`)
     .join("");
 }

@@ -17,7 +17,7 @@ import { coverageLines } from "./in-cluster-summary.ts";
 import { nextStepLines } from "./next-step-text.ts";
 import { formatProblemCounts } from "./overview-counts.ts";
 import { describeRecovery, type RecoveryInput } from "./overview-recovery.ts";
-import { notVerifiedLine, otherNodesLine } from "./unchecked-text.ts";
+import { notVerifiedLine, otherNodesLine, searchScopeLines } from "./unchecked-text.ts";
 
 const maxLines = 8;
 const maxHarms = 6;
@@ -104,6 +104,7 @@ export function renderOverview(
       ? [otherNodesLine(tool, "", options.lang)]
       : []),
     ...coverageLines(result, options.lang).map((line) => wrapText(line, width, "  ")),
+    ...searchScopeLines(result, options).map((line) => wrapText(line, width, "  ")),
     ...(heads.length === 0 ? [notVerified] : []),
     messages.bare.look(tool("check")),
     messages.nothingChanged,
