@@ -20,15 +20,17 @@ export function copyNodeAgentFiles(facts: Facts, others: readonly FileRepair[]):
     const paths = listPaths(holder);
     if (!isDamaged(lost) || others.some(({ file }) => file.node === node && paths.includes(file.path)))
       return [];
-    const servers = [...facts.slots.values()].flatMap(({ slot, cluster }) =>
-      slot.node === node ? (cluster?.server ?? []) : [],
+    const servers = new Set(
+      [...facts.slots.values()].flatMap(({ slot, cluster }) =>
+        slot.node === node ? (cluster?.server ?? []) : [],
+      ),
     );
     const source = slots.find(
       (one) =>
         !isOnWorker(one) &&
         listPaths(one.slot.holder).join() === paths.join() &&
         isOfNodeAgent(facts, one) &&
-        (holder.form === "pem" || servers.includes(one.cluster?.server ?? "")),
+        (holder.form === "pem" || servers.has(one.cluster?.server ?? "")),
     );
     if (source === undefined) return [];
     return paths.map((path, index): FileRepair => {
