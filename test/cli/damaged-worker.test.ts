@@ -1,5 +1,5 @@
-// A worker's damaged or outdated files are copied from the control plane, if the worker gains no identity by that.
-import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+// A worker's damaged or outdated files are restored, if the worker gains no identity by that.
+import { cpSync, existsSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { readPrivateKey } from "../../src/core/pki/keys.ts";
@@ -12,6 +12,7 @@ import { type KubeaszCluster, makeKubeaszCluster } from "../support/kubeasz-clus
 import { expired, expiredClient, putPair } from "../support/unlisted-leaves.ts";
 
 const calico = ["etc/calico/ssl/calico.pem", "etc/calico/ssl/calico-key.pem"] as const;
+const serving = ["etc/kubernetes/ssl/kubelet.pem", "etc/kubernetes/ssl/kubelet-key.pem"] as const;
 const proxy = "etc/kubernetes/kube-proxy.kubeconfig";
 const ca = "etc/kubernetes/ssl/ca.pem";
 
@@ -56,6 +57,21 @@ describe("a kubeasz worker", () => {
     const cluster = await makeRenewedCluster();
     damage(cluster.w1);
     await expectRepairedByCopies(cluster);
+  });
+
+  it.each([
+    ["its own kubelet", "system:node:w1", 0],
+    ["another node's kubelet", "system:node:m1", 4],
+  ])("gets a lost serving key only for its own kubelet: %s", async (_, name, code) => {
+    const cluster = await makeRenewedCluster();
+    const identity = { commonName: name, organizations: ["system:nodes"] };
+    const sans = [{ kind: "dns", value: "w1.example" }] as const;
+    putPair(cluster.w1, serving, await expiredClient(readAuthority(cluster), { ...identity, sans }));
+    rmSync(join(cluster.w1, serving[1]));
+
+    const result = await runCli(["renew", "w1/kubelet-server", ...selectCluster(cluster), "--yes"]);
+
+    expect([result.code, existsSync(join(cluster.w1, serving[1]))]).toEqual([code, code === 0]);
   });
 
   it("does not get a key for another identity", async () => {

@@ -97,9 +97,12 @@ function refuseUnproven(
   trusted: AuthorityFacts | undefined,
 ): readonly Refusal[] {
   const next = nextIdentity(facts, slot, request);
-  if (next === null || (next.isUnchanged && trusted && isProven(slot, trusted))) return [];
-  if (findSigningAuthority(facts, slot.slot)?.slot.name === "ca" && isOwnKubelet(next, slot.slot.node))
-    return [];
+  if (next === null) return [];
+  const isOwn =
+    findSigningAuthority(facts, slot.slot)?.slot.name === "ca" && isOwnKubelet(next, slot.slot.node);
+  const isSigned = next.isUnchanged && trusted !== undefined && isSignedByAuthority(slot, trusted);
+  // Certificates are public, so one proves an identity only with its key, or if it was issued to this node's kubelet.
+  if (isOwn ? isSigned || !next.hasNames : isSigned && hasKey(slot)) return [];
   return [
     {
       code: "identity-unproven",
@@ -136,24 +139,20 @@ function nextIdentity(facts: Facts, slot: SlotFacts, request: RenewRequest): Nex
   };
 }
 
-/**
- * Checks that the CA signed the certificate and that the worker has its key, since certificates are public. Uses the signer's CA
- * file, because the worker could add certificates to its own copy.
- */
-function isProven({ certificate, key }: SlotFacts, signer: AuthorityFacts): boolean {
+/** Uses the signer's CA file, because the worker could add certificates to its own copy. */
+function isSignedByAuthority({ certificate }: SlotFacts, signer: AuthorityFacts): boolean {
   if (certificate.state !== "present" || signer.certificate.state !== "present") return false;
   const { leaf, certificates } = certificate.value;
   const chain = certificates.filter((one) => one !== leaf);
-  return hasMatchingKey(leaf, key) && chainsToAnchor(leaf, chain, signer.certificate.value.certificates);
+  return chainsToAnchor(leaf, chain, signer.certificate.value.certificates);
 }
 
-function isOwnKubelet({ subjectDer, hasNames }: NextIdentity, node: NodeName): boolean {
+function hasKey({ certificate, key }: SlotFacts): boolean {
+  return certificate.state === "present" && hasMatchingKey(certificate.value.leaf, key);
+}
+
+function isOwnKubelet({ subjectDer }: NextIdentity, node: NodeName): boolean {
   const subject = parseName(subjectDer);
   const [group, ...others] = organizations(subject);
-  return (
-    !hasNames &&
-    commonName(subject) === `system:node:${node}` &&
-    group === "system:nodes" &&
-    others.length === 0
-  );
+  return commonName(subject) === `system:node:${node}` && group === "system:nodes" && others.length === 0;
 }
