@@ -1,4 +1,5 @@
 // The search accounts for the cluster's files that no profile lists and no process names (ADR 0047).
+import { X509Certificate } from "node:crypto";
 import { chmodSync, cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -211,6 +212,17 @@ describe("a certificate that a cluster CA signed", () => {
     expect(gaps.map(({ name }) => name)).toEqual(["etc/java/client.p12", "etc/kafka/client.p12"]);
   });
 
+  it("is counted once in a plan that skips it while its CA is renewed", async () => {
+    const root = await controlPlane();
+    const readCounts = async (): Promise<readonly string[]> =>
+      /(-?\d+) unchanged(?:, (\d+) skipped)?/
+        .exec((await cli("plan", "--ca", "ca", "--root", root)).out)
+        ?.slice(1) ?? [];
+    const [unchanged] = await readCounts();
+    put(root, "home/bob/.kube/config", kubeconfigFor(root, await expiredClient(authorityIn(root, "ca"))));
+    expect(await readCounts()).toEqual([unchanged, "1"]);
+  });
+
   it("may be outside the search, which a healthy result says", async () => {
     const root = await controlPlane();
     await cli("renew", "--all", "--root", root, "--yes");
@@ -343,6 +355,14 @@ describe("a copy of a CA", () => {
     expect(out).toContain("no process was found that reads m1/etc/agent/trust.pem");
     expect(await cli("rollback", "last", "--yes", ...target)).toMatchObject({ code: 0 });
     expect(read(worker, anchor)).toBe(before);
+  });
+
+  it("in DER format is converted again, not reissued", async () => {
+    const root = await controlPlane();
+    put(root, "etc/java/ca.der", new X509Certificate(expiredCopyOfCa(root)).raw);
+    expect((await cli("check", "--root", root)).out).toContain(
+      `openssl x509 -in CA -outform der -out ${root}/etc/java/ca.der`,
+    );
   });
 
   it("is reported when it is outdated, with advice for its kind of file", async () => {

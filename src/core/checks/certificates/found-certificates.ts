@@ -8,7 +8,7 @@ import type { Facts, FoundFile } from "../facts.ts";
 import { createFileFindingFactory } from "../finding-factory.ts";
 import { chainsToAnchor } from "./issuer-checks.ts";
 
-type Kind = "calico" | "bundled" | "der" | "intermediate" | "of-intermediate";
+type Kind = "calico" | "bundled" | "der" | "der-ca" | "intermediate" | "of-intermediate";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {
@@ -51,8 +51,8 @@ function classify(
   const anchors = [...authorities.values()].flatMap(({ signing }) => signing ?? []);
   if (!chainsToAnchor(certificate, foundFiles.flatMap(listCertificates), anchors)) return null;
   if (!chainsToAnchor(certificate, [], anchors)) return "of-intermediate";
-  if (file.state === "der") return "der";
-  if (!isAuthority(certificate)) return certificate === listCertificates(file)[0] ? null : "bundled";
   const isCaCopy = anchors.some(({ spkiDer }) => equalBytes(spkiDer, certificate.spkiDer));
+  if (file.state === "der") return isCaCopy ? "der-ca" : "der";
+  if (!isAuthority(certificate)) return certificate === listCertificates(file)[0] ? null : "bundled";
   return isCaCopy ? null : "intermediate";
 }

@@ -67,8 +67,17 @@ const groupAdvisers: GroupAdvisers = mergeTables(topics, "groups");
 
 export function adviseFinding(finding: AnyFinding, scope: Scope): readonly Action[] {
   const subject = toSubject(finding, scope);
-  return finish(withKnownCopy(adviseByCode(finding.code, subject), finding, scope), [finding], scope);
+  return withKnownCopy(finish(adviseByCode(finding.code, subject), [finding], scope), finding, scope);
 }
+
+/** The ways to replace a file of which there is no copy. After the copy, some would remove the restored file. */
+const withoutCopy: ReadonlySet<Action["code"]> = new Set([
+  "move-damaged-aside",
+  "then-recreate",
+  "recreate-damaged",
+  "restore-worker-pair",
+  "investigate-worker",
+]);
 
 /** Replaces the search for a backup with the next step's command, if that restores the file from a copy that was found. */
 function withKnownCopy(
@@ -80,9 +89,11 @@ function withKnownCopy(
     (one) => "from" in one && one.file.node === node && one.file.path === address.path,
   );
   if (repair === undefined) return actions;
-  return actions.map((action) =>
-    action.code === "find-backup" ? run("restore-from-copy", repairCommand(repair, root)) : action,
-  );
+  return actions
+    .filter(({ code }) => !withoutCopy.has(code))
+    .map((action) =>
+      action.code === "find-backup" ? run("restore-from-copy", repairCommand(repair, root)) : action,
+    );
 }
 
 /** Returns combined advice for two or more findings with the same code, or null if each finding must be reported separately. */

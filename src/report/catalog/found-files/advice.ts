@@ -44,6 +44,15 @@ function adviseUnusable({ params: { owner }, path }: Subject<"found-file-unusabl
   ];
 }
 
+function adviseDue({ params: { kind }, path }: Subject<"found-certificate-due">): readonly Action[] {
+  if (kind === "calico") return [note("renew-calico-secret")];
+  if (kind === "der-ca")
+    return [shell("convert-ca", `openssl x509 -in CA -outform der -out ${shellQuote(path)}`)];
+  return [
+    note(kind === "of-intermediate" ? "reissue-with-intermediate" : "reissue-with-cluster-ca", { path }),
+  ];
+}
+
 function adviseGap({ tool }: Pick<Subject, "tool">): readonly Action[] {
   return [run("inspect-unsearched", tool("inspect FILE"))];
 }
@@ -52,13 +61,7 @@ export const foundFilesAdvice = {
   findings: {
     "ca-copy-outdated": adviseCaCopy,
     "found-file-unusable": adviseUnusable,
-    "found-certificate-due": ({ params: { kind }, path }) => [
-      kind === "calico"
-        ? note("renew-calico-secret")
-        : note(kind === "of-intermediate" ? "reissue-with-intermediate" : "reissue-with-cluster-ca", {
-            path,
-          }),
-    ],
+    "found-certificate-due": adviseDue,
     "search-incomplete": (subject) =>
       subject.params.limit === "keystore" ? [note("list-keystore")] : adviseGap(subject),
   },

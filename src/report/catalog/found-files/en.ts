@@ -24,6 +24,7 @@ const kinds = {
   calico: "Calico's client certificate for etcd",
   bundled: "a certificate that is not the first in its file",
   der: "a certificate in DER format",
+  "der-ca": "a copy of the cluster's CA in DER format",
   intermediate: "an intermediate CA",
   "of-intermediate": "signed by an intermediate CA",
 };
@@ -52,6 +53,8 @@ export const foundFilesWords = {
         `${params.path} (${kinds[params.kind]}) ${params.notAfter < at ? "expired" : "expires"} on ${formatDate(params.notAfter)}`,
       actions: {
         "renew-calico-secret": `put a valid certificate and key in Calico's Secret (usually calico-etcd-secrets), and restart this node's calico-node pod, which copies them to the node. ${orMove}`,
+        "convert-ca":
+          "once the CA is renewed, convert its certificate (replace CA with that file), and restart the programs that read the copy",
         "reissue-with-cluster-ca": (p: Texts<"path">) =>
           `the administrator who has the key of the cluster's CA has to reissue ${p.path}. ${orMove}`,
         "reissue-with-intermediate": (p: Texts<"path">) =>

@@ -24,6 +24,7 @@ const kinds = {
   calico: "Calico 访问 etcd 的客户端证书",
   bundled: "不在文件首位的证书",
   der: "DER 格式的证书",
+  "der-ca": "DER 格式的集群 CA 副本",
   intermediate: "中间 CA",
   "of-intermediate": "由中间 CA 签发",
 };
@@ -50,6 +51,7 @@ export const foundFilesWords: Translation<typeof englishWords> = {
         `${params.path}（${kinds[params.kind]}）${params.notAfter < at ? "已" : "将"}于 ${date(params.notAfter)} 过期`,
       actions: {
         "renew-calico-secret": `把有效的证书和私钥写入 Calico 的 Secret（通常是 calico-etcd-secrets），然后重启该节点的 calico-node Pod，它会把这些文件复制到节点上。${orMove}`,
+        "convert-ca": "CA 续期之后，转换其证书的格式（把 CA 替换为该文件），并重启读取此副本的程序",
         "reissue-with-cluster-ca": (p) => `请持有集群 CA 私钥的管理员重新签发 ${p.path}。${orMove}`,
         "reissue-with-intermediate": (p) => `请中间 CA 的管理员重新签发 ${p.path}。${orMove}`,
       },

@@ -349,8 +349,9 @@ function conditionLines({ plan, text, targetArgs }: PlanTextContext): readonly s
 export function closingLines({ plan, text, paint, lang }: PlanTextContext): readonly string[] {
   const count = (action: Decision["action"]): number =>
     plan.decisions.filter((decision) => decision.action === action).length;
-  const missed = findSkippedCertificates(plan).length;
-  const kept = keptOf(plan).length - missed;
+  const skipped = new Set(findSkippedCertificates(plan).map(({ decision }) => decision));
+  const missed = skipped.size;
+  const kept = keptOf(plan).filter((decision) => !skipped.has(decision)).length;
   // Only leaf certificates have decisions.
   const renewed = count("renew") + issueSteps(plan).filter(isAuthorityStep).length;
   const totals =
