@@ -3,8 +3,9 @@ import { cpSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { runCli } from "../support/cli.ts";
-import { day, today } from "../support/control-plane.ts";
+import { day, edit, today } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
+import { makeKubeaszCluster } from "../support/kubeasz-cluster.ts";
 import { makeUnitsMaster } from "../support/systemd-control-plane.ts";
 import { put } from "../support/unlisted-leaves.ts";
 
@@ -43,4 +44,22 @@ it.each([
   ]);
 
   expect(JSON.parse(out).nextStep.code).toBe(code);
+  // Typed after the copy, these commands would remove the restored file.
+  expect(out.includes('"move-damaged-aside"')).toBe(code !== "repair-files");
+});
+
+it("advises a check of all nodes before the renewal if a renewal cannot recreate this node's file", async () => {
+  const { m1 } = await makeKubeaszCluster();
+  edit(
+    m1,
+    "etc/systemd/system/etcd.service",
+    "--initial-cluster=",
+    "--initial-cluster=m2=https://192.0.2.2:2380,",
+  );
+  const readNext = async () => /^Next.*/m.exec((await runCli(["--root", m1])).out)?.[0];
+  expect(await readNext()).toMatch(/; then perennial renew -f cluster.yaml$/);
+
+  truncateSync(join(m1, ssl, "etcd.pem"), 300);
+
+  expect(await readNext()).toMatch(/; then perennial -f cluster.yaml$/);
 });

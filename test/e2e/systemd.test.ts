@@ -78,6 +78,28 @@ describe("a cluster with kubeasz's layout", needs("cluster", "cfssl", "nginx-str
     await cluster.prove();
   });
 
+  it("is recovered by the advised commands although its CA has expired and files are damaged", async () => {
+    const cluster = await getCluster();
+    await cluster.expire("-ca");
+    await cluster.exec("m1", "truncate -s 600 /etc/kubernetes/ssl/aggregator-proxy.pem");
+    await cluster.exec("m2", ": >/etc/kubernetes/kube-scheduler.kubeconfig");
+    await cluster.exec(
+      "w1",
+      "rm /etc/kubernetes/ssl/kubelet-key.pem; : >/etc/calico/ssl/calico.pem; truncate -s 3000 /etc/kubernetes/kube-proxy.kubeconfig",
+    );
+    const enter = enterNewDirectory();
+
+    const checked = await followAdvice(cluster, "m1", { enter });
+    const renewal = "perennial renew --ca ca --ca etcd-ca --ca front-proxy-ca -f cluster.yaml --yes";
+    const premature = await cluster.ssh("m1", `${enter} && ${renewal}`);
+    const [, repair = "false"] = /then check again: (.+)/.exec(checked.at(-1)?.output ?? "") ?? [];
+    console.log(transcript(await followAdvice(cluster, "m1", { enter, first: repair })));
+
+    expect.soft(premature.code, premature.err).toBe(4);
+    expect.soft(premature.err).toContain("kube-apiserver on m1 cannot restart");
+    await cluster.prove();
+  });
+
   it("gets its expiring CA renewed by the advised commands", async () => {
     const cluster = await getCluster();
     await cluster.expire("-soon", "-ca");

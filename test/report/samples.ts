@@ -575,6 +575,7 @@ export const refusalCodes = Object.keys({
   "quorum-out-of-reach": 0,
   "members-missing": 0,
   "shared-file-wrong": 0,
+  "api-server-stranded": 0,
   "identity-unproven": 0,
   "manifest-missing": 0,
   "answer-not-signed": 0,

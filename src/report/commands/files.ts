@@ -59,6 +59,7 @@ const nodeWideRefusals: ReadonlySet<RefusalCode> = new Set([
   "quorum-out-of-reach",
   "members-missing",
   "shared-file-wrong",
+  "api-server-stranded",
   "platform-too-old",
   "platform-not-here",
   "clock-behind-file",

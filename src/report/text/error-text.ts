@@ -136,6 +136,7 @@ const namesItsSubject: ReadonlySet<Refusal["code"]> = new Set([
   "manifest-missing",
   "other-node",
   "shared-file-wrong",
+  "api-server-stranded",
 ]);
 
 /** Returns the message and the advice for one reason why a plan was refused, such as `m1/apiserver: the CA in ... expired ...`. */

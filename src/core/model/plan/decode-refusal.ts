@@ -99,6 +99,7 @@ const decoders: { readonly [C in RefusalCode]: (stored: Stored) => Omit<Refusal<
   "quorum-out-of-reach": (s) => ({ ...nodes(s), ...partialQuorum(s) }),
   "members-missing": (s) => ({ missingMembers: list(s.slot).map(member), ...partialQuorum(s) }),
   "shared-file-wrong": (s) => ({ ...nodes(s), address: s.address, path: s.detail }),
+  "api-server-stranded": (s) => ({ ...nodes(s), address: s.address, path: s.detail }),
   "platform-too-old": (s) => ({ ...nodes(s), path: s.address || null, version: s.detail || null }),
   "platform-not-here": (s) => ({ ...nodes(s), platform: s.detail }),
   "signing-bundle": slots,

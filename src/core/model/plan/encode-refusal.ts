@@ -97,6 +97,7 @@ const encoders: RefusalTable<Pair> = {
   "quorum-out-of-reach": partialQuorum,
   "members-missing": partialQuorum,
   "shared-file-wrong": withPath,
+  "api-server-stranded": withPath,
   "platform-too-old": (r) => [r.path ?? "", r.version ?? ""],
   "platform-not-here": (r) => ["", r.platform],
   "signing-bundle": () => ["", ""],

@@ -144,6 +144,11 @@ interface RefusalFields<E> {
     readonly authorities?: readonly string[];
   };
   "shared-file-wrong": ForNodes & { readonly address: string; readonly path: string };
+  "api-server-stranded": ForNodes & {
+    readonly address: string;
+    readonly path: string;
+    readonly process?: Pick<ProcessFacts, "through" | "container">;
+  };
 
   // --- platforms that manage the cluster
   /** `version` is the one that the operator specified, `path` the file that shows an old version. */

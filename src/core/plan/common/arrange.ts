@@ -415,7 +415,7 @@ export function buildWorkerPhases(
   { swaps, proofs }: FileSteps,
 ): readonly Phase[] {
   const stepsOf = (node: NodeName): readonly Step[] => {
-    const { restartSteps = [], proof = [] } = live.get(node) ?? {};
+    const { restarts = [], restartSteps = [], proof = [] } = live.get(node) ?? {};
     const work = [...(swaps.get(node) ?? []), ...(proofs.get(node) ?? []), ...restartSteps, ...proof];
     // A kubelet whose certificate stays expired or damaged cannot report its node's status.
     const kubelet = restartSteps.find(({ consumer }) => consumer === "kubelet");
@@ -424,7 +424,10 @@ export function buildWorkerPhases(
       : proof.some(({ health }) =>
           health.some(({ consumer, check }) => consumer === "kubelet" && check.form === "none"),
         );
-    const reports = restartSteps.length > 0 && !isLeftDown && apis.length > 0;
+    const cannotRestart = restarts.some(
+      ({ consumer, reasons }) => consumer === "kubelet" && reasons.some(({ code }) => code === "cannot-load"),
+    );
+    const reports = restartSteps.length > 0 && !isLeftDown && !cannotRestart && apis.length > 0;
     return reports ? [...work, nodeReady(node, { apis, without: [] })] : work;
   };
   const busy = workers.filter((node) => stepsOf(node).length > 0);

@@ -13,7 +13,7 @@ import type { Phase } from "../../model/plan/plan.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
 import type { SignedInstall } from "../external-ca/match-signed-certificates.ts";
 import { buildForgetSteps } from "../external-ca/signed-plan.ts";
-import { refuseDamagedRestarts } from "../renew/damaged-restarts.ts";
+import { refuseDamagedRestarts, refuseStrandedApiServer } from "../renew/damaged-restarts.ts";
 import { describePlannedRouting, planRouting } from "./api-routing.ts";
 import {
   arrange,
@@ -98,6 +98,9 @@ export function planNodePhases(facts: Facts, input: NodesPlanInput): NodesPlan {
           ...nodeRefusals(facts, part, live),
           ...collectFromNodes(part, live, startRefusals),
           ...refuseDamagedRestarts(facts, phases, part.live),
+          ...(observed.isOutage && !part.isSingleNode
+            ? collectFromNodes(part, live, (steps, own) => refuseStrandedApiServer(facts, steps, own))
+            : []),
           ...collectFromNodes(part, live, ({ restartSteps }, own) =>
             refuseWithoutKubelet(
               { facts, live: own, changed },

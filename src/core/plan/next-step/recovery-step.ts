@@ -56,7 +56,11 @@ export function recoveryStep(situation: SituationWithFacts): NextStep {
     const needed = listLostForRestarts(renewal, situation);
     if (needed.length > 0) return { code: "restore-lost-files", files: needed };
     if (renewal.acceptsClock) return clockStep(findings, { renewal }) ?? renewal;
-    if (shared.length > 0 && renewal.peers !== undefined && !("endpoint" in renewal.peers))
+    if (
+      shared.length + leaves.lost.length > 0 &&
+      renewal.peers !== undefined &&
+      !("endpoint" in renewal.peers)
+    )
       return { ...renewal, needsRepair: true };
     // The advice for a single node of several starts with a cluster file.
     const isBlocked =

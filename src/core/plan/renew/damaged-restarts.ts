@@ -1,11 +1,13 @@
-// Refuses to restart a process that could not load its CA or service account key files. Pure.
+// Refuses a plan whose restarts need a damaged file. Pure.
 import { listDamagedSharedFiles } from "../../checks/certificates/damaged-files.ts";
 import type { Facts } from "../../checks/facts.ts";
+import { addressOf } from "../../checks/readable-slot.ts";
 import { formatAddress } from "../../model/address.ts";
 import type { LiveFacts } from "../../model/cluster/live.ts";
 import { distinctBy } from "../../model/distinct.ts";
 import type { Phase } from "../../model/plan/plan.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
+import type { LiveSteps } from "../common/live-steps.ts";
 import { listNodeSteps } from "../common/steps.ts";
 import { refuseSharedFile } from "./wrong-shared-files.ts";
 
@@ -31,4 +33,32 @@ export function refuseDamagedRestarts(
     return kind !== "ca-key" && isStopped && !isReplaced ? address : [];
   });
   return distinctBy(addresses, formatAddress).map(refuseSharedFile);
+}
+
+/**
+ * Refuses to recover a cluster if an API server that cannot restart would keep running without etcd. It loads its renewed serving
+ * certificate, so clients stay connected to it, and a load balancer that only checks the port keeps using it.
+ */
+export function refuseStrandedApiServer(
+  facts: Facts,
+  { restarts }: LiveSteps,
+  { inventory, processes }: LiveFacts,
+): readonly Refusal[] {
+  const process = processes.get("kube-apiserver");
+  const [reason] = restarts.find(({ consumer }) => consumer === "kube-apiserver")?.reasons ?? [];
+  const damaged = reason?.code === "cannot-load" ? facts.slots.get(reason.slot) : undefined;
+  if (process?.state !== "running" || damaged === undefined || damaged.slot.name === "apiserver") return [];
+  const hasOldCa = facts.authorities.get(`${inventory.node}/etcd-ca`)?.plannedIssue?.isRenewed === true;
+  if (!hasOldCa && damaged.slot.name !== "apiserver-etcd-client") return [];
+  const address = addressOf(damaged);
+  const { through, container } = process;
+  return [
+    {
+      code: "api-server-stranded",
+      nodes: [inventory.node],
+      address: formatAddress(address),
+      path: address.path,
+      process: { through, ...(container && { container }) },
+    },
+  ];
 }

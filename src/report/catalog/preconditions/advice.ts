@@ -102,6 +102,13 @@ export const preconditionsAdvice = {
       note("install-manifest", { path: `${quotedRootPrefix(tool)}${shellQuote(path)}` }),
     ],
     "shared-file-wrong": (_, tool) => [run("show-repair", tool(""))],
+    "api-server-stranded": ({ nodes: [node = ""], process }, tool) => {
+      const stop = process === undefined ? null : keepStoppedCommand(process);
+      return [
+        onNode(node, stop === null ? note("stop-api-server") : shell("stop-api-server", stop)),
+        run("show-file-repair", tool("")),
+      ];
+    },
     "other-node": () => [note("run-on-its-node")],
     "platform-too-old": (_, tool) => adviseOldPlatform("plan", tool),
     "platform-not-here": (_, tool) => [useKubeadmProfile(tool(`plan ${flags.profile} kubeadm`))],

@@ -160,6 +160,16 @@ export const preconditionsWords = {
         "show-repair": "show the command that copies the correct files from another node",
       },
     },
+    "api-server-stranded": {
+      meaning:
+        "An API server needs a restart to reach etcd after the renewal, but one of its files is damaged. It would accept clients without serving them.",
+      message: (r) =>
+        `kube-apiserver on ${names(r)} cannot restart, because ${r.path} or its key is damaged. Without a restart it cannot reach etcd, and the kubelets that connect to it would hang`,
+      actions: {
+        "stop-api-server": "if the file cannot be repaired now, stop this API server, and repeat the renewal",
+        "show-file-repair": "show how to repair the file",
+      },
+    },
     "other-node": {
       meaning: "The signed certificate belongs to another node.",
       message: (r) =>

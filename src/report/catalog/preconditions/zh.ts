@@ -143,6 +143,16 @@ export const preconditionsWords: Translation<typeof englishWords> = {
         "show-repair": "显示从其他节点复制正确文件的命令",
       },
     },
+    "api-server-stranded": {
+      meaning:
+        "某个 API 服务器在续期后必须重启才能连接 etcd，但它的某个文件已损坏。它会接受客户端连接，却无法提供服务。",
+      message: (r) =>
+        `${names(r)} 上的 kube-apiserver 无法重启，因为 ${r.path} 或其私钥已损坏。不重启就无法连接 etcd，连接到它的 kubelet 会一直等待`,
+      actions: {
+        "stop-api-server": "如果暂时无法修复该文件，请停止这个 API 服务器，然后重新续期",
+        "show-file-repair": "显示修复该文件的方法",
+      },
+    },
     "other-node": {
       meaning: "已签发的证书属于另一个节点。",
       message: (r) => `${names(r)} 属于另一节点（${r.node}）；含节点名称的证书须在该节点上生成`,

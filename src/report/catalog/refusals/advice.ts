@@ -26,6 +26,7 @@ const notAtAddress: ReadonlySet<RefusalCode> = new Set([
   "authority-not-renewable",
   "other-node",
   "shared-file-wrong",
+  "api-server-stranded",
 ]);
 
 /**
