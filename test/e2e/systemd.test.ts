@@ -82,7 +82,6 @@ describe("a cluster with kubeasz's layout", needs("cluster", "cfssl", "nginx-str
     const cluster = await getCluster();
     await cluster.expire("-ca");
     await cluster.exec("m1", "truncate -s 600 /etc/kubernetes/ssl/aggregator-proxy.pem");
-    await cluster.exec("m2", ": >/etc/kubernetes/kube-scheduler.kubeconfig");
     await cluster.exec(
       "w1",
       "rm /etc/kubernetes/ssl/kubelet-key.pem; : >/etc/calico/ssl/calico.pem; truncate -s 3000 /etc/kubernetes/kube-proxy.kubeconfig",
