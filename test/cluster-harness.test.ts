@@ -56,9 +56,9 @@ describe("the end-to-end matrix", () => {
   });
 
   it("runs all cases on a scenario's first platform, and the tagged ones elsewhere and by default", () => {
-    expect(describeRuns("--all", "rotate", "tos")).toEqual([
-      "rotate 1.34 null",
-      "rotate 1.20 platforms",
+    expect(describeRuns("--all", "tkestack", "tos")).toEqual([
+      "tkestack 1.34 null",
+      "tkestack 1.20 platforms",
       "tos 1.20 null",
     ]);
     expect(describeRuns("rotate")).toEqual(["rotate 1.34 default"]);

@@ -60,8 +60,7 @@ export const coverage: Readonly<Record<Scenario, Coverage | null>> = {
   timer: ["renew"],
   rotate: ["rotate"],
   "rotate-faults": ["rotate"],
-  "rotate-production": ["rotate"],
-  "rotate-kubespray": ["kubespray"],
+  "rotate-production": ["rotate", [/Kubespray/, "kubespray"]],
   "rotate-upgrade": ["rotate"],
   "rotate-jwks": ["rotate"],
   "single-node": [

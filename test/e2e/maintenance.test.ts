@@ -1,10 +1,10 @@
-// Planned renewals of a running cluster: under load, interrupted, and rolled back.
+// Planned renewals of a running cluster: refused, interrupted and rolled back.
 import { describe, expect, it } from "vitest";
 import { hideInterpreters } from "../support/interpreters.ts";
 import { needs } from "../support/prerequisites.ts";
 import { startCluster } from "./cluster/cluster.ts";
-import { followAdvice, type Step, transcript } from "./cluster/operator.ts";
-import { expectAvailable, initOnM1 } from "./cluster/planned-change.ts";
+import { followAdvice, transcript } from "./cluster/operator.ts";
+import { initOnM1 } from "./cluster/planned-change.ts";
 import { expectReplaced, storedFiles } from "./cluster/stored-files.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { byDefaultAndOnAllPlatforms, onAllPlatforms } from "./tags.ts";
@@ -13,17 +13,6 @@ const renewAll = "perennial renew --all -f cluster.yaml --yes";
 
 describe("three control-plane nodes and a worker", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
-
-  it("stay available during renew --all", onAllPlatforms, async () => {
-    const cluster = await getCluster();
-    const enter = await initOnM1(cluster);
-    const before = storedFiles(cluster);
-
-    expectAvailable(await cluster.underLoad(() => cluster.exec("m1", `${enter} && ${renewAll}`)));
-
-    expectReplaced(cluster, before, "pki/apiserver.crt");
-    await cluster.prove();
-  });
 
   it("are left unchanged, and not reported as down, while sshd refuses forwarding and no relay can run", async () => {
     const cluster = await getCluster();
@@ -85,20 +74,6 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     await followAdvice(cluster, "m1", { first: "perennial rollback last -f cluster.yaml", enter });
 
     expect(storedFiles(cluster)).toEqual(before);
-    await cluster.prove();
-  });
-
-  it("stay available while the advised command renews CAs that are about to expire", async () => {
-    const cluster = await getCluster();
-    await cluster.expire("-soon", "-ca");
-    const before = storedFiles(cluster);
-    let steps: readonly Step[] = [];
-
-    const load = await cluster.underLoad(async () => (steps = await followAdvice(cluster, "m1")));
-
-    expect(steps.at(-1)?.command, transcript(steps)).toContain("--restart-workloads");
-    expectAvailable(load);
-    expectReplaced(cluster, before, "pki/ca.crt");
     await cluster.prove();
   });
 

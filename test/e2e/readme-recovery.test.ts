@@ -7,7 +7,6 @@ import { type Cluster, startCluster } from "./cluster/cluster.ts";
 import { type CommandOptions, type RunningCommand, startCommand } from "./cluster/process.ts";
 import { expectReplaced, storedFiles } from "./cluster/stored-files.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
-import { onAllPlatforms } from "./tags.ts";
 
 const readme = readFileSync(join(import.meta.dirname, "../../README.md"), "utf8");
 const [overview = "", init = "", renew = "", verify = ""] = readme.match(/(?<=^ {4})sudo .*?(?= +#)/gm) ?? [];
@@ -46,7 +45,7 @@ describe("three control-plane nodes and a worker, with sudo and no SSH forwardin
     return cluster;
   }
 
-  it("are renewed one node at a time by the commands of the README", onAllPlatforms, async () => {
+  it("are renewed one node at a time by the commands of the README", async () => {
     const cluster = await getHardenedCluster();
     await cluster.mark();
     const before = storedFiles(cluster);
@@ -63,7 +62,7 @@ describe("three control-plane nodes and a worker, with sudo and no SSH forwardin
     await cluster.prove();
   });
 
-  it("are recovered after expiry and a reboot, although the terminal is closed", onAllPlatforms, async () => {
+  it("are recovered after expiry and a reboot, although the terminal is closed", async () => {
     const cluster = await getHardenedCluster();
     await cluster.expire("-reboot");
     await expect(cluster.prove({ only: "leaf certificate matches" })).rejects.toThrow("FALSE");

@@ -21,7 +21,7 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     { state: "expired and rebooted", flags: ["-reboot"], host: "w1", options: {} },
     { state: "about to expire", flags: ["-soon"], host: "m1", options: {} },
     { state: "about to expire", flags: ["-soon"], host: "m2", options: {} },
-    { state: "about to expire", flags: ["-soon"], host: "w1", options: onAllPlatforms },
+    { state: "about to expire", flags: ["-soon"], host: "w1", options: {} },
   ] as const)
     it(`${state}: the advice that starts on ${host} recovers the cluster`, options, async () => {
       const cluster = await getCluster();

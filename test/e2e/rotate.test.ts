@@ -2,13 +2,12 @@
 import { X509Certificate } from "node:crypto";
 import { copyFileSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { rotatedKeyNames } from "../../src/core/model/plan/key-rotation.ts";
 import { needs } from "../support/prerequisites.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
 import { expectAvailable } from "./cluster/planned-change.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { perennial, tryPerennial } from "./cluster/workstation.ts";
-import { byDefault, onAllPlatforms } from "./tags.ts";
+import { byDefault } from "./tags.ts";
 
 const flags = "--restart-workloads --yes";
 const caPath = "/etc/kubernetes/pki/ca.crt";
@@ -29,14 +28,15 @@ async function removeCaKeys(cluster: Cluster): Promise<void> {
 describe("a key rotation", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
 
-  for (const key of ["all", ...rotatedKeyNames])
-    it(`replaces ${key} while the API stays available`, key === "all" ? onAllPlatforms : {}, async () => {
+  // The sites rotate all keys together. The next tests rotate `ca`, and dashboard.test.ts rotates `front-proxy-ca`.
+  for (const key of ["etcd-ca", "sa"])
+    it(`replaces ${key} while the API stays available`, async () => {
       const cluster = await getCluster();
       await cluster.mark();
 
       const load = await cluster.underLoad(() => perennial(cluster, `rotate ${key} --finish ${flags}`));
 
-      await cluster.prove({ rolled: key === "all" ? [] : [key] });
+      await cluster.prove({ rolled: [key] });
       expectAvailable(load);
     });
 

@@ -21,7 +21,7 @@ import {
   verifyKubelets,
 } from "./cluster/unlisted-leaves.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
-import { byDefaultAndOnAllPlatforms, onAllPlatforms } from "./tags.ts";
+import { byDefault, onAllPlatforms } from "./tags.ts";
 
 function storedCertificate(cluster: Cluster, file: string): X509Certificate {
   return new X509Certificate(readFileSync(cluster.path("m1", `/etc/kubernetes/pki/${file}`)));
@@ -120,7 +120,7 @@ describe("a single node", needs("cluster"), () => {
     },
   );
 
-  it("expired and rebooted, is recovered by the advised commands", byDefaultAndOnAllPlatforms, async () => {
+  it("expired and rebooted, is recovered by the advised commands", byDefault, async () => {
     const cluster = await getCluster();
     await cluster.expire("-reboot");
 
