@@ -2,6 +2,7 @@
 import type { KubeletRestartRepair } from "../../../core/checks/certificates/kubelet-serving.ts";
 import { isForbidden } from "../../../core/checks/unreadable.ts";
 import { decodeAddress } from "../../../core/model/address.ts";
+import { distinct } from "../../../core/model/distinct.ts";
 import { isInUserHome } from "../../../core/model/pki/kubeconfig-file.ts";
 import { copyWithSudo } from "../../commands/copy-from-node.ts";
 import { moveAsideCommand, replaceDirectoryCommand } from "../../commands/files.ts";
@@ -10,7 +11,7 @@ import { journalTailCommand } from "../../commands/processes.ts";
 import { shellQuote } from "../../shell.ts";
 import { isUnderSudo } from "../../sudo.ts";
 import type { Tool } from "../../tool-command.ts";
-import { type Action, note, renew, run, shell, when } from "../action.ts";
+import { type Action, note, onNode, renew, run, shell, when } from "../action.ts";
 import {
   checkAgain,
   checkDatabase,
@@ -36,6 +37,20 @@ import type { GroupAdviser, Subject, TopicAdvice } from "../subject.ts";
 
 function restrictMode(mode: string, paths: readonly string[]): Action {
   return shell("restrict-mode", `chmod ${mode} ${quoteAll(paths)}`);
+}
+
+/** Returns one command for all nodes if they have the same files, because chmod fails for a missing one. */
+function restrictModes(subjects: readonly Subject<"mode-too-open">[]): readonly Action[] {
+  const nodes = distinct(subjects.map(({ node }) => node));
+  const listOn = (node: string): readonly Action[] => {
+    const own = subjects.filter((subject) => subject.node === node);
+    return distinct(own.map(({ params }) => params.atMost)).map((mode) =>
+      restrictMode(mode, listPaths(own.filter(({ params }) => params.atMost === mode))),
+    );
+  };
+  const isSame = new Set(nodes.map((node) => JSON.stringify(listOn(node)))).size === 1;
+  if (isSame) return listOn(nodes[0] ?? "");
+  return nodes.flatMap((node) => listOn(node).map((action) => onNode(node, action)));
 }
 
 function changeOwner(files: readonly { readonly path: string; readonly uid: number }[]): readonly Action[] {
@@ -225,10 +240,7 @@ export const filesAdvice = {
         ? [runAsRoot(tool)]
         : [listUnreadable(listPaths(subjects)), checkAgain(tool)];
     },
-    "mode-too-open": (subjects) =>
-      [...new Set(subjects.map(({ params }) => params.atMost))].map((mode) =>
-        restrictMode(mode, listPaths(subjects.filter(({ params }) => params.atMost === mode))),
-      ),
+    "mode-too-open": restrictModes,
     "owner-unexpected": (subjects) => changeOwner(subjects.map(({ params }) => params)),
     "left-over-temporary": (subjects, tool) => removeLeftovers(listPaths(subjects), tool),
   },

@@ -49,7 +49,7 @@ export const kubeconfigsWords = {
         "reissue-user-credentials": (p: Texts<"path">) =>
           `if the owner of ${p.path} needs access, create new credentials for that person in the same way as the old ones. Otherwise, remove the entry`,
         "issue-user-kubeconfig": (p: Texts<"path">) =>
-          `if the owner of ${p.path} needs access, create credentials for that person on a control-plane node, with Perennial's kubeconfig issue command. Otherwise, remove the entry`,
+          `if the owner of ${p.path} needs access, create credentials for that person on a control-plane node, with Perennial's kubeconfig issue command and a --validity such as 365d. Otherwise, remove the entry`,
         "export-kubeconfig":
           "the kubeconfig also has other entries, so do not overwrite it. To use the current cluster's kubeconfig instead",
       },

@@ -41,7 +41,7 @@ export const kubeconfigsWords: Translation<typeof englishWords> = {
         "reissue-user-credentials": (p) =>
           `如果 ${p.path} 的所有者需要访问集群，请按原来的方式为其创建新凭据；否则删除该条目`,
         "issue-user-kubeconfig": (p) =>
-          `如果 ${p.path} 的所有者需要访问集群，请在控制平面节点上用 Perennial 的 kubeconfig issue 命令为其签发凭据；否则请删除该条目`,
+          `如果 ${p.path} 的所有者需要访问集群，请在控制平面节点上用 Perennial 的 kubeconfig issue 命令为其签发凭据，并用 --validity 指定有效期（如 365d）；否则请删除该条目`,
         "export-kubeconfig": "该 kubeconfig 中还有其他条目，请勿覆盖；如需改用当前集群的 kubeconfig",
       },
     },

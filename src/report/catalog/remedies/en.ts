@@ -27,7 +27,7 @@ export const remediesWords = {
       `compare CA ${p.authority} with the other control-plane nodes (sha256sum): this node may have the wrong CA`,
     "renew-if-ca-right": "if this node's CA is correct, renew the certificate",
     "copy-ca-pair":
-      "copy the CA's certificate and key from another control-plane node or a backup, then restart the processes that read them",
+      "copy the CA's certificate from a control-plane node or a backup, and its key only if this is a control-plane node too. Then restart the processes that read them",
     "restart-by-renewal": (p: Texts<"consumer">) =>
       `restart ${p.consumer} in a safe order and verify it (asks you to confirm the plan)`,
     "explain-logs-there": "copy Perennial to the node and run diagnose there",

@@ -22,7 +22,8 @@ export const remediesWords: Translation<typeof englishWords> = {
     "compare-ca-with-peers": (p) =>
       `请与其他控制平面节点比较 CA ${p.authority}（sha256sum）：本节点上的 CA 可能不对`,
     "renew-if-ca-right": "如果本节点的 CA 是正确的，请续期该证书",
-    "copy-ca-pair": "请从其他控制平面节点或备份复制 CA 的证书和私钥，然后重启读取它们的进程",
+    "copy-ca-pair":
+      "请从控制平面节点或备份复制 CA 的证书；仅当本节点也是控制平面节点时才复制其私钥。然后重启读取它们的进程",
     "restart-by-renewal": (p) => `按安全顺序重启 ${p.consumer} 并验证（先显示计划，确认后才执行）`,
     "explain-logs-there": "把 Perennial 复制到该节点，并在那里执行 diagnose",
     "list-listeners": "查看监听端口",
