@@ -1,5 +1,5 @@
 // A worker's damaged or outdated files are restored, if the worker gains no identity by that.
-import { cpSync, existsSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { chmodSync, cpSync, existsSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { readPrivateKey } from "../../src/core/pki/keys.ts";
@@ -52,6 +52,7 @@ describe("a kubeasz worker", () => {
     ["an empty kubeconfig of kube-proxy", (root: string) => truncateSync(join(root, proxy))],
     ["a truncated kubeconfig of kube-proxy", (root: string) => truncateSync(join(root, proxy), 1500)],
     ["no key for Calico", (root: string) => rmSync(join(root, calico[1]))],
+    ["no certificate for Calico", (root: string) => rmSync(join(root, calico[0]))],
     ["an empty certificate for Calico", (root: string) => truncateSync(join(root, calico[0]))],
   ])("with %s gets the control plane's files", async (_, damage) => {
     const cluster = await makeRenewedCluster();
@@ -72,6 +73,17 @@ describe("a kubeasz worker", () => {
     const result = await runCli(["renew", "w1/kubelet-server", ...selectCluster(cluster), "--yes"]);
 
     expect([result.code, existsSync(join(cluster.w1, serving[1]))]).toEqual([code, code === 0]);
+  });
+
+  it("is not told to change the mode of another node's files", async () => {
+    const cluster = await makeRenewedCluster();
+    chmodSync(join(cluster.m1, calico[1]), 0o644);
+    chmodSync(join(cluster.w1, proxy), 0o644);
+
+    const { out } = await runCli(["check", ...selectCluster(cluster)]);
+
+    expect(out).toMatch(/on w1: [^\n]*chmod 0600 \S+kube-proxy.kubeconfig\n/);
+    expect(out).not.toContain("on each node");
   });
 
   it("does not get a key for another identity", async () => {
@@ -97,5 +109,17 @@ describe("a kubeasz worker", () => {
       certificatePem(selfSigned(name, readAuthority(cluster).key, expired)),
     );
     await expectRepairedByCopies(cluster);
+  });
+});
+
+describe("a kubeasz control-plane node", () => {
+  it("is warned if only the key of Calico's certificate is left", async () => {
+    const cluster = await makeRenewedCluster();
+    rmSync(join(cluster.m1, calico[0]));
+    const { code, out } = await runCli(["check", ...selectCluster(cluster)]);
+    expect([code, out]).toEqual([
+      3,
+      expect.stringContaining("calico.pem does not exist, although its key does"),
+    ]);
   });
 });

@@ -82,9 +82,10 @@ describe("a cluster with kubeasz's layout", needs("cluster", "cfssl", "nginx-str
     const cluster = await getCluster();
     await cluster.expire("-ca");
     await cluster.exec("m1", "truncate -s 600 /etc/kubernetes/ssl/aggregator-proxy.pem");
+    await cluster.exec("m2", "rm /etc/kubernetes/ssl/ca-key.pem");
     await cluster.exec(
       "w1",
-      "rm /etc/kubernetes/ssl/kubelet-key.pem; : >/etc/calico/ssl/calico.pem; truncate -s 3000 /etc/kubernetes/kube-proxy.kubeconfig",
+      "rm /etc/kubernetes/ssl/kubelet-key.pem; rm /etc/calico/ssl/calico.pem; truncate -s 3000 /etc/kubernetes/kube-proxy.kubeconfig",
     );
     const enter = enterNewDirectory();
 

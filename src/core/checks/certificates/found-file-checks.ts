@@ -22,7 +22,7 @@ declare module "../../model/checks/finding.ts" {
     /** No Kubernetes component uses the file. `owner` is the node whose etcd certificate an installer has copied here. */
     "found-file-unusable": {
       readonly path: string;
-      readonly fault: "damaged" | "other-issuer" | "expired" | "key" | "reference";
+      readonly fault: "damaged" | "other-issuer" | "expired" | "key" | "reference" | "missing";
       readonly owner?: string;
     };
     "search-incomplete": { readonly path: string; readonly limit: SearchGap["cause"] };
@@ -37,6 +37,7 @@ export function checkFoundFiles(facts: Facts, withinMs: number): readonly AnyFin
     ...checkNeighbors(facts, directories),
     ...checkReferences(facts),
     ...checkKeys(facts),
+    ...checkLoneKeys(facts),
     ...checkFilesOfOtherNodes(facts),
     ...checkGaps(facts, directories),
   ];
@@ -145,6 +146,20 @@ function checkKeys({ slots }: Facts): readonly AnyFinding[] {
         fault: "key",
       }),
     );
+}
+
+/** A node need not have an optional certificate of its profile, but the key shows that it had one. */
+function checkLoneKeys({ slots }: Facts): readonly AnyFinding[] {
+  return [...slots.values()].flatMap(({ slot, certificate, key }) => {
+    const isLost =
+      certificate.state === "missing" && certificate.danglingLink === null && key.state === "present";
+    if (!isLost || !slot.optional || slot.management !== "renew") return [];
+    const { address } = certificate;
+    return createFileFindingFactory(address)("found-file-unusable", "warning", {
+      path: address.path,
+      fault: "missing",
+    });
+  });
 }
 
 /** Checks the installer's copies that a renewal cannot update, for example because their node was not read. */

@@ -9,7 +9,7 @@ import {
 } from "../../checks/certificates/damaged-files.ts";
 import type { Facts } from "../../checks/facts.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
-import type { NextStep, NodeFile, Renewal } from "../../model/checks/next-step.ts";
+import type { FileRepair, NextStep, NodeFile, Renewal } from "../../model/checks/next-step.ts";
 import { repairSharedFiles, repairSigningKeys } from "../renew/shared-file-repairs.ts";
 import { repairInstallerCopies } from "./damaged-leaves.ts";
 import type { SituationWithFacts } from "./situation.ts";
@@ -38,6 +38,12 @@ export function listLostForRestarts(
   return repairSharedFiles(facts, findings).flatMap(({ code, file }) =>
     code === "lost" && includesFile(needed, file) ? file : [],
   );
+}
+
+/** Returns the repairs for the CA keys that also sign tokens, as in kubeasz. No restart is planned without them. */
+export function repairTokenSigningKeys(facts: Facts): readonly FileRepair[] {
+  const needed = listDamagedSharedFiles(facts).filter(({ kind }) => kind !== "ca-key");
+  return repairSigningKeys(facts).filter(({ file }) => includesFile(needed, file));
 }
 
 /** Returns the step for the signing keys that no checked node has. */

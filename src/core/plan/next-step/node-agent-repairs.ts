@@ -54,7 +54,7 @@ function listPaths(holder: Holder): readonly string[] {
 
 function isDamaged({ slot, certificate, key }: SlotFacts): boolean {
   if ([certificate, key].some((one) => one.state === "unreadable" && isForbidden(one.reason))) return false;
-  if (certificate.state === "missing") return !slot.optional;
+  if (certificate.state === "missing") return !slot.optional || key.state === "present";
   return certificate.state !== "present" || !hasMatchingKey(certificate.value.leaf, key);
 }
 

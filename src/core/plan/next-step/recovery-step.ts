@@ -3,12 +3,13 @@ import { type Facts, isSlotExpired } from "../../checks/facts.ts";
 import { isFixedByRenewal, getObstacleCode } from "../../checks/fixed-by-renewal.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { FileRepair, NextStep } from "../../model/checks/next-step.ts";
+import { distinctBy } from "../../model/distinct.ts";
 import type { Refusal } from "../../model/plan/refusal.ts";
 import { loadedSlots } from "../common/kubelet-pair.ts";
 import { hasChanges } from "../common/steps.ts";
 import { repairSharedFiles, replacedAuthorities } from "../renew/shared-file-repairs.ts";
 import { repairAnchors } from "./anchor-repairs.ts";
-import { listLostForRestarts } from "./damage-steps.ts";
+import { listLostForRestarts, repairTokenSigningKeys } from "./damage-steps.ts";
 import { classifyDamagedLeaves, repairInstallerCopies } from "./damaged-leaves.ts";
 import { findDispute } from "./disputed-files.ts";
 import { copyRenewedAuthorities } from "./missed-ca-renewal.ts";
@@ -36,12 +37,11 @@ export function recoveryStep(situation: SituationWithFacts): NextStep {
   // Until the damaged CAs are repaired, it is unknown which copy is right and whether a node has the key.
   const outdated = shared.length === 0 ? copyRenewedAuthorities(facts, onNodes) : [];
   const ofAgents = shared.length === 0 ? copyNodeAgentFiles(facts, leaves.repairs) : [];
-  const repairs = [
-    ...shared.filter((one) => one.code !== "lost"),
-    ...outdated,
-    ...leaves.repairs,
-    ...ofAgents,
-  ];
+  const ofShared = distinctBy(
+    [...shared.filter((one) => one.code !== "lost"), ...repairTokenSigningKeys(facts)],
+    ({ file }) => `${file.node}:${file.path}`,
+  );
+  const repairs = [...ofShared, ...outdated, ...leaves.repairs, ...ofAgents];
   // The manifests name the files. Without one, a file may only seem to be missing from its default path.
   const unparsed = resolve(findings.find(({ code }) => code === "manifest-broken"));
   // These can wait, but cost no further step if files are copied anyway.

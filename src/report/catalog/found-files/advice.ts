@@ -38,7 +38,11 @@ function adviseCaCopy(subject: Subject<"ca-copy-outdated">): readonly Action[] {
   return [...updateCopy(subject), shell("regenerate-trust-store", `${prefix}${store.command}`)];
 }
 
-function adviseUnusable({ params: { owner }, path }: Subject<"found-file-unusable">): readonly Action[] {
+function adviseUnusable({
+  params: { owner, fault },
+  path,
+}: Subject<"found-file-unusable">): readonly Action[] {
+  if (fault === "missing") return [note("restore-lost-certificate", { path })];
   return [
     owner === undefined ? note("replace-found-file", { path }) : note("update-installer-copy", { owner }),
   ];

@@ -8,6 +8,7 @@ const faults = {
   "other-issuer": "was signed by another CA with the same name as the cluster's, so the cluster rejects it",
   expired: "has expired",
   key: "has a key file that is damaged or belongs to another certificate",
+  missing: "does not exist, although its key does",
   reference: "refers to a client certificate that does not exist",
 };
 
@@ -70,6 +71,8 @@ export const foundFilesWords = {
       actions: {
         "replace-found-file": (p: Texts<"path">) =>
           `if a program needs ${p.path}, its administrator has to restore or reissue the file, and restart the program. Otherwise, move the file to a directory named old, which Perennial ignores`,
+        "restore-lost-certificate": (p: Texts<"path">) =>
+          `if a program needs ${p.path}, copy it and its key from a node with the same pair, or have the installer issue it again. Otherwise, move the key to a directory named old`,
         "update-installer-copy": (p: Texts<"owner">) =>
           `copy the current certificates and keys from ${p.owner}. A renewal does that if its cluster file lists both nodes, and this one has the CA's key. If ${p.owner} has left the cluster, move its files to a directory named old`,
       },

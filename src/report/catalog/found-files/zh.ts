@@ -8,6 +8,7 @@ const faults = {
   "other-issuer": "由另一个与集群 CA 同名的 CA 签发，集群会拒绝该证书",
   expired: "已过期",
   key: "的私钥文件已损坏或属于其他证书",
+  missing: "不存在，但其私钥还在",
   reference: "引用的客户端证书不存在",
 };
 
@@ -65,6 +66,8 @@ export const foundFilesWords: Translation<typeof englishWords> = {
       actions: {
         "replace-found-file": (p) =>
           `如果有程序需要 ${p.path}，请该程序的管理员恢复或重新签发此文件并重启程序；否则把它移到名为 old 的目录，Perennial 会忽略该目录`,
+        "restore-lost-certificate": (p) =>
+          `如果有程序需要 ${p.path}，请从使用同一证书的节点复制它及其私钥，或让安装工具重新签发；否则把私钥移到名为 old 的目录`,
         "update-installer-copy": (p) =>
           `从 ${p.owner} 复制当前的证书和私钥。如果集群文件包含这两个节点，且本节点有 CA 私钥，续期时会自动复制。如果 ${p.owner} 已离开集群，请把它的文件移到名为 old 的目录`,
       },
