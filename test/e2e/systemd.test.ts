@@ -97,6 +97,8 @@ describe("a cluster with kubeasz's layout", needs("cluster", "cfssl", "nginx-str
 
     expect.soft(premature.code, premature.err).toBe(4);
     expect.soft(premature.err).toContain("kube-apiserver on m1 cannot restart");
+    // The repair keeps the truncated files, and `prove` judges every file in /etc.
+    for (const host of ["m1", "w1"]) await cluster.exec(host, "rm $(find /etc -name '*.damaged')");
     await cluster.prove();
   });
 
