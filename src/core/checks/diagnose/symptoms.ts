@@ -227,6 +227,7 @@ const after: readonly Rule[] = [
     code: "unreachable",
     pattern:
       /dial tcp (\S+):(6443|8443): (?:connect: )?(?:no route to host|network is unreachable|i\/o timeout)/,
+    fits: ({ message }) => !isAboutAggregatedApi(message),
     params: ([, host = "", port]) => ({ port: Number(port), target: host }),
   },
   {
@@ -338,7 +339,18 @@ function isAboutApiLogin(line: LogLine): boolean {
  */
 function isControlPlaneRefusal({ component, message }: LogLine): boolean {
   if (!/:(?:2379|2380|4001|6443|8443|10250|10257|10259)\b/.test(message)) return false;
+  if (isAboutAggregatedApi(message)) return false;
   return !(component === "etcd" && /(?:127\.0\.0\.1|localhost|\[::1\]):(?:2379|4001)\b/.test(message));
+}
+
+/**
+ * Checks for the API server's errors about the pod of an aggregated API, which often listens on 6443, 8443 or 10250. Source:
+ * k/k kube-aggregator, pkg/controllers/status and pkg/controllers/openapi.
+ */
+function isAboutAggregatedApi(message: string): boolean {
+  return /failing or missing response from|error trying to reach service|loading OpenAPI spec for/.test(
+    message,
+  );
 }
 
 /** Classifies a token error. Sources: k/k pkg/serviceaccount/claims.go and jwt.go, go-jose, coreos/go-oidc. */

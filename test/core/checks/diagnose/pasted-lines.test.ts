@@ -145,3 +145,15 @@ describe("a truncated line", () => {
     expect(symptoms("Dec 18 17:33:58 m1 kubelet[5785]: Waiting for caches to sync...")).toEqual([]);
   });
 });
+
+it.each([
+  ["8443", "connect: connection refused", "connection-refused"],
+  ["10250", "connect: connection refused", "connection-refused"],
+  ["6443", "i/o timeout", "unreachable"],
+])("does not take an aggregated API on port %s for a component", (port, cause, code) => {
+  const error = `dial tcp 10.244.1.7:${port}: ${cause}`;
+  const aggregated = `v1beta1.metrics.k8s.io failed with: failing or missing response from https://10.244.1.7:${port}/apis`;
+
+  expect(symptoms(`${error}\n`)).toMatchObject([{ code }]);
+  expect(symptoms(`${aggregated}: ${error}\n`)).toEqual([]);
+});
