@@ -10,12 +10,14 @@ import { foreignText } from "../../src/core/model/reason.ts";
 import { buildPlan } from "../../src/core/plan/renew/build.ts";
 import { findSkippedCertificates } from "../../src/core/plan/renew/skipped-certificates.ts";
 import { openFileStore } from "../../src/drivers/files/store.ts";
+import { adviseError } from "../../src/report/catalog/errors/advice.ts";
+import { toolCommand } from "../../src/report/tool-command.ts";
 import { authorityIn, controlPlane, day, today } from "../support/control-plane.ts";
 import { fakeLiveScan } from "../support/live-facts.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { expiredClient, kubeconfigFor, put } from "../support/unlisted-leaves.ts";
 
-const unsafeDirectories = [{ path: "/home/ops", uid: "1000", mode: "750" }];
+const unsafeDirectories = [{ path: "/home/ops", uid: "1000", gid: "100", mode: "750" }];
 
 async function planWithHomes(request: Partial<RenewRequest>) {
   const root = await controlPlane();
@@ -53,4 +55,30 @@ it.each([
 it("stops before the first write if the original of such a copy was named", async () => {
   const { plan, stores } = await planWithHomes({ names: ["admin.conf"] });
   await expect(preflightFiles(plan, stores)).rejects.toMatchObject({ params: { unsafeDirectories } });
+});
+
+it("advises the directories of all nodes at once, and restores their group", async () => {
+  const { plan } = await planWithHomes({ names: ["admin.conf"] });
+  const addresses = ["m1", "m2"].map((node) => `file:${node}:/home/ops/.kube/config`);
+  const guards = addresses.map((address) => ({ ...plan.guards[0]!, address, use: "written" as const }));
+  const params = { operation: "open-directory", cause: foreignText("x"), unsafeDirectories };
+  const stores = new Map(
+    addresses.map((address, index) => [
+      `m${index + 1}`,
+      { preflight: async () => new AppError("store-write-failed", { ...params, address }) },
+    ]),
+  );
+
+  const actions = await preflightFiles({ guards }, stores).catch((error: AppError) =>
+    adviseError(error, toolCommand(["-f", "cluster.yaml"])),
+  );
+
+  const command = "chmod 750 /home/ops && chown 1000:100 /home/ops";
+  expect(actions).toMatchObject([
+    { code: "take-directory", runOn: { node: "m1" } },
+    { code: "take-directory", runOn: { node: "m2" } },
+    { code: "repeat-once-writable" },
+    { code: "return-directory", runOn: { node: "m1" }, command },
+    { code: "return-directory", runOn: { node: "m2" }, command },
+  ]);
 });

@@ -50,6 +50,14 @@ export interface UnknownHostKey extends ManualSshArgs {
   readonly fingerprint: string;
 }
 
+/** A directory that a user other than root can change. `mode` is octal. */
+export interface UnsafeDirectory {
+  readonly path: string;
+  readonly uid: string;
+  readonly gid?: string;
+  readonly mode: string;
+}
+
 /** The parameters of every error code. A code added here does not compile until `report` has a message for it. */
 export interface ErrorParams {
   // --- DER, PEM, X.509 (core/pki). `offset` is in bytes from the start of the DER value.
@@ -163,11 +171,12 @@ export interface ErrorParams {
     readonly address: string;
     readonly operation: string;
     readonly cause: Reason;
-    /** Set if the write was refused because another user can change these directories, outermost first. `mode` is octal. */
-    readonly unsafeDirectories?: readonly {
-      readonly path: string;
-      readonly uid: string;
-      readonly mode: string;
+    /** Set if the write was refused because another user can change these directories, outermost first. */
+    readonly unsafeDirectories?: readonly UnsafeDirectory[];
+    /** The other nodes of the plan that have such directories, each with the address of one affected file. */
+    readonly otherNodes?: readonly {
+      readonly address: string;
+      readonly unsafeDirectories: readonly UnsafeDirectory[];
     }[];
     /** Set if the problem was found before a run began. */
     readonly isBefore?: true;

@@ -135,7 +135,7 @@ safe_folders() {
     if ! is_safe "${line%% *}" "${line#* }" && ! { [ "$foreign" = 1 ] && may_be_foreign "$1" "${line#* }"; }; then
       [ "$unsafe" = 1 ] || out unsafe
       unsafe=1
-      out "$1" "$line"
+      out "$1" "$line $(stat -L -c %g "$1" 2>/dev/null)"
     fi
     shift
   done

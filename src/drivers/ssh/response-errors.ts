@@ -78,12 +78,12 @@ function unreadable(address: string, reason: Reason): AppError {
   return new AppError("store-unreadable", { address, reason, cause: reason });
 }
 
-/** Builds the error for unsafe directories. `fields` alternate between a path and its `UID MODE`. */
+/** Builds the error for unsafe directories. `fields` alternate between a path and its `UID MODE GID`. */
 function unsafeDirectories(address: string, fields: readonly string[]): AppError {
   const [first = "", statOutput = ""] = fields;
   const directories = fields.flatMap((path, index) => {
-    const [uid = "", mode = ""] = fields[index + 1]?.split(" ") ?? [];
-    return index % 2 === 0 ? { path: trimTrailingSlash(path), uid, mode } : [];
+    const [uid = "", mode = "", gid = ""] = fields[index + 1]?.split(" ") ?? [];
+    return index % 2 === 0 ? { path: trimTrailingSlash(path), uid, mode, ...(gid !== "" && { gid }) } : [];
   });
   return new AppError("store-write-failed", {
     address,

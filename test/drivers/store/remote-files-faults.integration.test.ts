@@ -376,7 +376,9 @@ describeShells(shells, "the remote file store, %s", (shell) => {
         for (const directory of [outer, inner]) chownSync(directory, 65_534, 0);
         chmodSync(inner, 0o700);
         const traits = () =>
-          [outer, inner].map((directory) => [statSync(directory).uid, statSync(directory).mode & 0o777]);
+          [outer, inner]
+            .map((directory) => statSync(directory))
+            .map(({ uid, gid, mode }) => [uid, gid, mode]);
         const before = traits();
         const error = (await store.preflight(file))!;
         const commands = new Map(
@@ -401,7 +403,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
           address: object,
           operation: "open-directory",
           cause: `${directory}: owned by uid ${uid}, mode 0${mode}`,
-          unsafeDirectories: [{ path: directory, uid, mode }],
+          unsafeDirectories: [{ path: directory, uid, gid: "0", mode }],
         },
       });
       chmodSync(directory, 0o775);

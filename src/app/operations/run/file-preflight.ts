@@ -18,8 +18,20 @@ export async function preflightFiles(
         return error ? [{ node: address.node, error }] : [];
       }),
   );
-  const [first] = mergeByNode(results.flat());
-  if (first !== undefined) throw first;
+  const [first, ...others] = mergeByNode(results.flat());
+  if (first !== undefined) throw withOtherNodes(first, others);
+}
+
+/** The directories of all nodes must be safe at the same time, so one error names them all. */
+function withOtherNodes(first: AppError, others: readonly AppError[]): AppError {
+  if (!isAppError(first, "store-write-failed") || first.params.unsafeDirectories === undefined) return first;
+  const otherNodes = others.flatMap((error) => {
+    if (!isAppError(error, "store-write-failed")) return [];
+    const { address, unsafeDirectories } = error.params;
+    return unsafeDirectories === undefined ? [] : { address, unsafeDirectories };
+  });
+  if (otherNodes.length === 0) return first;
+  return new AppError(first.code, { ...first.params, otherNodes }, { cause: first.cause });
 }
 
 export interface PreflightFailure {

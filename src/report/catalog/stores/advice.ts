@@ -2,12 +2,13 @@
 import { hasSystemCode } from "../../../core/checks/unreadable.ts";
 import { decodeAddress } from "../../../core/model/address.ts";
 import { decodeCapabilities, type StoredCapabilities } from "../../../core/model/cluster/capabilities.ts";
-import type { ErrorParams } from "../../../core/model/errors.ts";
+import type { UnsafeDirectory } from "../../../core/model/errors.ts";
 import { hasReason, type Reason } from "../../../core/model/reason.ts";
 import { objectCommands } from "../../commands/kubectl-object.ts";
 import { shellQuote } from "../../shell.ts";
 import type { Tool } from "../../tool-command.ts";
 import { type Action, note, run, shell } from "../action.ts";
+import { atAddress } from "../at-address.ts";
 import {
   allowLink,
   checkDatabase,
@@ -42,8 +43,6 @@ function adviseWriteFailure({ address, cause }: Failure, operation: string): rea
   return [shell("check-disk", programs.map((program) => `${program} ${directory}`).join("; "))];
 }
 
-type UnsafeDirectory = NonNullable<ErrorParams["store-write-failed"]["unsafeDirectories"]>[number];
-
 /**
  * Returns the command that makes a directory writable only by root. The previous owner keeps read access through its group, so
  * that its service can restart. The parent directory already belongs to root, so the symlink test has no race condition.
@@ -55,8 +54,17 @@ function takeDirectory({ path, uid }: UnsafeDirectory): string {
   return `test ! -L ${directory} && chown "0:${group}" ${directory} && chmod g+rx,go-w ${directory}`;
 }
 
-function returnDirectory({ path, uid, mode }: UnsafeDirectory): string {
-  return `chmod ${shellQuote(mode)} ${shellQuote(path)} && chown ${shellQuote(uid)} ${shellQuote(path)}`;
+function returnDirectory({ path, uid, gid, mode }: UnsafeDirectory): string {
+  const owner = shellQuote(gid === undefined ? uid : `${uid}:${gid}`);
+  return `chmod ${shellQuote(mode)} ${shellQuote(path)} && chown ${owner} ${shellQuote(path)}`;
+}
+
+function takeDirectories(directories: readonly UnsafeDirectory[]): Action {
+  return shell("take-directory", directories.map(takeDirectory).join(" && "));
+}
+
+function returnDirectories(directories: readonly UnsafeDirectory[]): Action {
+  return shell("return-directory", directories.toReversed().map(returnDirectory).join(" && "));
 }
 
 export const storesAdvice = {
@@ -77,14 +85,14 @@ export const storesAdvice = {
       const again = params.isBefore
         ? [note("repeat-once-writable")]
         : [listRuns(tool), ...resumeOrRollBack(tool)];
-      const { unsafeDirectories } = params;
+      const { unsafeDirectories, otherNodes = [] } = params;
       if (unsafeDirectories === undefined)
         return [...(special === null ? adviseWriteFailure(params, params.operation) : [special]), ...again];
-      return [
-        shell("take-directory", unsafeDirectories.map(takeDirectory).join(" && ")),
-        ...again,
-        shell("return-directory", unsafeDirectories.toReversed().map(returnDirectory).join(" && ")),
+      const onEachNode = (advise: typeof takeDirectories): readonly Action[] => [
+        advise(unsafeDirectories),
+        ...otherNodes.flatMap((other) => atAddress(other, tool, () => [advise(other.unsafeDirectories)])),
       ];
+      return [...onEachNode(takeDirectories), ...again, ...onEachNode(returnDirectories)];
     },
     "store-mismatch": (_, tool) => [
       note("other-writer-or-disk"),
