@@ -266,6 +266,45 @@ it.each(["embedded", "referenced"])("renews a user's %s certificate only when it
   expect(read(root, stored)).toBe(renewed);
 });
 
+it.each(["embedded", "referenced"])(
+  "is healthy after renewing a short-lived %s certificate",
+  async (form) => {
+    const root = await createNode();
+    const ca = authorityIn(root, "ca");
+    const pair = await newLeaf(ca, { ...dev, notBefore: today - 0.75 * day, notAfter: today + 0.25 * day });
+    if (form === "embedded") put(root, ofDev, kubeconfigOf(ca, pair));
+    else putWithFiles(root, kubeconfigOf(ca, pair), pairFiles("/home/dev/dev", pair));
+    const [action] = await agreedStep(root);
+    expect(action?.code).toBe("renew-user");
+
+    await follow(action!.command!);
+
+    const { code, out } = await runCli(["check", "--root", root, "-o", "json"]);
+    expect(code).toBe(0);
+    expect(JSON.parse(out).findings).toContainEqual(
+      expect.objectContaining({ code: "certificate-expiring", severity: "info" }),
+    );
+    expect((await runCli(["renew", "--root", root, "--yes"])).code).toBe(0);
+  },
+);
+
+it("refers to the expired CA instead of another issuer for a user's expired certificate", async () => {
+  const root = await createNode();
+  const ca = authorityIn(root, "ca");
+  put(root, ofDev, kubeconfigOf(ca, await newLeaf(ca, { ...dev, notAfter: today - day })));
+  put(root, "/opt/agent/kubeconfig", read(root, ofDev));
+
+  const { out } = await runCli(["check", "--root", root, "-o", "json"], { now: today + 4000 * day });
+
+  const { findings } = JSON.parse(out) as {
+    findings: { code: string; slot: string; actions: ShownAction[] }[];
+  };
+  const expired = findings.filter(
+    ({ code, slot }) => code === "certificate-expired" && /dev|agent/.test(slot),
+  );
+  expect(expired.map(({ actions }) => actions[0]?.code)).toEqual(["repair-ca-first", "repair-ca-first"]);
+});
+
 function putWithFiles(root: string, kubeconfig: string, files: Readonly<Record<string, string>>): void {
   const text = kubeconfig
     .replace(/client-certificate-data: .*/, "client-certificate: ../dev.crt")

@@ -35,6 +35,9 @@ function obstacleOf(facts: Facts, slot: SlotFacts): Obstacle | null {
       ...withPersonalUser(facts, slot),
       ...(isWorkersOnly(facts) && { needsControlPlane: true }),
     };
+  const adopted = hasOriginal(facts, slot) ? null : adoptUntraced(facts, slot);
+  const ofSigner = adopted && obstacleOfOwn(facts, adopted);
+  if (ofSigner?.code === "authority-not-usable") return ofSigner;
   if (management === "observe") {
     const { owner } = facts.inventory.nodes.find(({ node }) => node === slot.slot.node) ?? {};
     if (owner !== undefined)
@@ -68,11 +71,14 @@ function obstacleOf(facts: Facts, slot: SlotFacts): Obstacle | null {
  * true, because the command may succeed on a control-plane node.
  */
 export function isRenewableByName(facts: Facts, slot: SlotFacts): boolean {
-  if (!isRenewedOnlyByName(facts, slot) || (slot.slot.management === "copy" && findOriginalSlot(facts, slot)))
-    return false;
+  if (!isRenewedOnlyByName(facts, slot) || hasOriginal(facts, slot)) return false;
   if (isWorkersOnly(facts)) return true;
   const adopted = adoptUntraced(facts, slot);
   return adopted !== null && obstacleOfOwn(facts, adopted) === null;
+}
+
+function hasOriginal(facts: Facts, slot: SlotFacts): boolean {
+  return slot.slot.management === "copy" && findOriginalSlot(facts, slot) !== null;
 }
 
 export function isWorkersOnly({ inventory }: Facts): boolean {

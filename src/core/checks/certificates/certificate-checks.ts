@@ -14,7 +14,7 @@ import {
   workerFlag,
 } from "../facts.ts";
 import { createFindingFactory } from "../finding-factory.ts";
-import { withPersonalUser } from "../kubeconfigs/user-credential.ts";
+import { isFreshShortLived, withPersonalUser } from "../kubeconfigs/user-credential.ts";
 import { withObstacle } from "../obstacle.ts";
 import { type SlotCheck, type CheckContext, addressOf, type ReadableSlot } from "../readable-slot.ts";
 import {
@@ -223,7 +223,7 @@ export function expired({ facts, leaf, report, context }: ReadableSlot): readonl
     isRotatingAutomatically(facts, at) ||
     (facts.slot.isRotatedByKubelet === true && !isRotationOverdue(leaf, at));
   return [
-    report("certificate-expiring", rotates ? "info" : "warning", {
+    report("certificate-expiring", rotates || isFreshShortLived(context.facts, facts) ? "info" : "warning", {
       notAfter,
       withinMs: context.withinMs,
       ...obstacle,

@@ -1,6 +1,8 @@
 // Recognizes the client certificates of people. Kubernetes cannot revoke one, so it may have been left to expire on purpose. Pure.
+import { dayMs, defaultWithinMs } from "../../model/duration.ts";
 import { isIssued } from "../../model/pki/inventory.ts";
 import { isInHome } from "../../model/pki/kubeconfig-file.ts";
+import { expiresWithin } from "../../model/pki/validity.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { extendedKeyUsages, subjectAltNames } from "../../pki/extensions.ts";
 import { commonName, parseName } from "../../pki/names.ts";
@@ -64,6 +66,19 @@ function sharesIssuedFile({ slots }: Facts, stored: SlotFacts): boolean {
 /** Checks whether a certificate is reported when it is due, but renewed only if the operator names it. */
 export function isRenewedOnlyByName(facts: Facts, stored: SlotFacts): boolean {
   return stored.slot.isUntraced === true || findPersonalUser(facts, stored) !== null;
+}
+
+/**
+ * Checks whether a certificate that is renewed only by name was issued for at most the default threshold, and has more than a third
+ * of that time left. It is not due, because its successor would get the same lifetime and be due at once.
+ */
+export function isFreshShortLived(facts: Facts, stored: SlotFacts): boolean {
+  if (stored.certificate.state !== "present") return false;
+  const { leaf } = stored.certificate.value;
+  const lifetimeMs = leaf.notAfter - leaf.notBefore;
+  // The additional day covers the backdating of new certificates.
+  const isShortLived = lifetimeMs > 0 && lifetimeMs < defaultWithinMs + dayMs;
+  return isShortLived && !expiresWithin(leaf, facts.at, lifetimeMs / 3) && isRenewedOnlyByName(facts, stored);
 }
 
 /** Returns the `user` field of a finding or a decision, or an empty object unless the certificate is a person's. */

@@ -18,7 +18,11 @@ import {
   isExternallyManaged,
 } from "../../checks/facts.ts";
 import { formatOwnerProcedure } from "../../checks/format-owner-procedure.ts";
-import { isRenewedOnlyByName, withPersonalUser } from "../../checks/kubeconfigs/user-credential.ts";
+import {
+  isFreshShortLived,
+  isRenewedOnlyByName,
+  withPersonalUser,
+} from "../../checks/kubeconfigs/user-credential.ts";
 import { findOtherNode } from "../../checks/nodes/other-node.ts";
 import { isWorkersOnly } from "../../checks/obstacle.ts";
 import type { NodeName } from "../../model/address.ts";
@@ -200,6 +204,7 @@ function whyUntraced(facts: Facts, slot: SlotFacts, request: RenewRequest): Keep
   if (!isRenewedOnlyByName(facts, slot) || slot.certificate.state !== "present") return null;
   const { notAfter } = slot.certificate.value.leaf;
   if (!expiresWithin({ notAfter }, facts.at, request.withinSeconds * 1000)) return null;
+  if (isFreshShortLived(facts, slot)) return null;
   const reason = { code: "untraced", notAfter, ...withPersonalUser(facts, slot) } as const;
   if (isWorkersOnly(facts)) return { ...reason, needsControlPlane: true };
   // An expired or external CA is not an obstacle here. It is reported when the operator names the certificate, and this plan may
