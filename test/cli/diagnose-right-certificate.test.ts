@@ -3,11 +3,12 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { readPrivateKey } from "../../src/core/pki/keys.ts";
 import { runCli } from "../support/cli.ts";
 import { authorityIn, controlPlane, edit } from "../support/control-plane.ts";
 import { controlPlaneNodes, damagedCluster, makeTrees } from "../support/damaged-cluster.ts";
 import { type Answer, causes, diagnosed, follow } from "../support/diagnosis.ts";
-import { newAuthority, newLeaf, pairFiles } from "../support/installations.ts";
+import { kubeconfigOf, newAuthority, newLeaf, pairFiles } from "../support/installations.ts";
 import { makeKubeaszCluster } from "../support/kubeasz-cluster.ts";
 import { issueCertificatePem, k3sTls, treeOf } from "../support/owned-node.ts";
 import { expiredClient, kubeconfigFor, put, putPair } from "../support/unlisted-leaves.ts";
@@ -186,5 +187,27 @@ describe("a user's kubeconfig has expired", () => {
     expect(refused[0]?.certificates.map(({ name }) => name)).not.toContain("home/alice/.kube/config");
     expect(next.command).toContain("renew m1/etc/agent/a.crt");
     expect(next.message).toContain("the named certificates");
+  });
+
+  it.each([
+    ["kube-proxy", []],
+    ["kubectl", ["home/alice/.kube/config"]],
+  ])("explains the error of %s with %j where kube-proxy is a unit", async (program, names) => {
+    const { directory, m1 } = await makeKubeaszCluster();
+    await follow(`perennial renew -f ${directory}/cluster.yaml --state-dir ${directory}/state`);
+    const read = (name: string) => readFileSync(join(m1, "etc/kubernetes/ssl", name));
+    const ca = {
+      certificateDer: new X509Certificate(read("ca.pem")).raw,
+      key: readPrivateKey(read("ca-key.pem")),
+    };
+    put(m1, "home/alice/.kube/config", kubeconfigOf(ca, await expiredClient(ca)));
+
+    const { diagnoses } = await diagnosed(
+      m1,
+      `Jan 04 04:47:00 m1 ${program}[812]: failed to list *v1.Node: Unauthorized`,
+    );
+
+    const refused = diagnoses.filter(({ cause }) => cause === "credentials-refused");
+    expect(refused.flatMap(({ certificates }) => certificates.map(({ name }) => name))).toEqual(names);
   });
 });

@@ -256,7 +256,10 @@ export function evaluateUnauthorized(
   const log = logEvidence(symptom);
   const cause = "credentials-refused";
   if (node === null) return [{ cause, certainty: "possible", evidence: [log, { code: "no-facts" }] }];
-  const homeKubeconfigs = [...node.facts.slots.values()].map(({ slot }) => slot.name).filter(isInHome);
+  const mayBePerson = symptom.component === null || symptom.component === "kubectl";
+  const homeKubeconfigs = [...node.facts.slots.values()]
+    .map(({ slot }) => slot.name)
+    .filter((name) => mayBePerson && isInHome(name));
   // A kubelet has rejected the API server's credentials, and the API server relays that error to the user.
   const subject = symptom.params.port === 10_250 ? "kubelet" : null;
   const logins = loginsOf[symptom.component ?? ""] ?? ["admin.conf", ...homeKubeconfigs, ...kubeletNames];
