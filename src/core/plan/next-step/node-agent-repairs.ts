@@ -11,8 +11,13 @@ import { subjectAltNames } from "../../pki/extensions.ts";
 /**
  * Returns the repairs that copy the credentials of kube-proxy or a network plugin from a control-plane node. Installers give all
  * nodes the same ones, so the worker gains no identity. Omits the files that `others` repair.
+ * @param doubtful the nodes with a damaged or foreign CA, which are no source
  */
-export function copyNodeAgentFiles(facts: Facts, others: readonly FileRepair[]): readonly FileRepair[] {
+export function copyNodeAgentFiles(
+  facts: Facts,
+  others: readonly FileRepair[],
+  doubtful: ReadonlySet<string>,
+): readonly FileRepair[] {
   const slots = [...facts.slots.values()].filter(({ slot }) => slot.management === "renew");
   const isOnWorker = ({ slot }: SlotFacts): boolean => workerFlag(facts, slot.node).isWorker === true;
   return slots.filter(isOnWorker).flatMap((lost) => {
@@ -28,6 +33,7 @@ export function copyNodeAgentFiles(facts: Facts, others: readonly FileRepair[]):
     const source = slots.find(
       (one) =>
         !isOnWorker(one) &&
+        !doubtful.has(one.slot.node) &&
         listPaths(one.slot.holder).join() === paths.join() &&
         isOfNodeAgent(facts, one) &&
         (holder.form === "pem" || servers.has(one.cluster?.server ?? "")),

@@ -36,7 +36,7 @@ export function recoveryStep(situation: SituationWithFacts): NextStep {
   const leaves = classifyDamagedLeaves(facts, onNodes, situation.plan);
   // Until the damaged CAs are repaired, it is unknown which copy is right and whether a node has the key.
   const outdated = shared.length === 0 ? copyRenewedAuthorities(facts, onNodes) : [];
-  const ofAgents = shared.length === 0 ? copyNodeAgentFiles(facts, leaves.repairs) : [];
+  const ofAgents = copyNodeAgentFiles(facts, leaves.repairs, new Set(shared.map(({ file }) => file.node)));
   const ofShared = distinctBy(
     [...shared.filter((one) => one.code !== "lost"), ...repairTokenSigningKeys(facts)],
     ({ file }) => `${file.node}:${file.path}`,
