@@ -1,4 +1,5 @@
 // The search accounts for the cluster's files that no profile lists and no process names (ADR 0047).
+import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { chmodSync, cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -51,6 +52,34 @@ describe("a certificate that a cluster CA signed", () => {
     expect(names.filter((name) => changed.includes(`m1/${name}`))).toEqual([]);
     expect(await cli("renew", ...names, "--root", root, "--yes")).toMatchObject({ code: 0 });
     expect(await listProblems(root)).toEqual([]);
+  });
+
+  it("is found by its content, whatever the file's name", async () => {
+    const root = await controlPlane();
+    const pair = await expiredClient(authorityIn(root, "ca"));
+    const pem = Buffer.from(certificatePem(pair)).toString();
+    const stored = ["etc/a/clientcert", "etc/b/client.txt", "etc/c/kube.cfg", "opt/d/kubeconfig.json"];
+    for (const path of stored) put(root, path, path.includes("kube") ? kubeconfigFor(root, pair) : pem);
+    put(root, "etc/e/agent.yml", `tls:\n  cert: |\n${pem.replaceAll(/^/gm, "    ")}`);
+    put(root, "etc/f/agent.json", JSON.stringify({ ca: expiredCopyOfCa(root) }));
+    put(root, "etc/g/example.yml", pem.replaceAll(/^/gm, "# "));
+    put(root, "etc/h/agent.json", JSON.stringify({ ca: read(root, "etc/kubernetes/pki/ca.crt") }));
+
+    expect((await listProblems(root)).toSorted()).toEqual([
+      ...stored.map((name) => `certificate-expired ${name}`),
+      "found-certificate-due etc/e/agent.yml",
+      "found-certificate-due etc/f/agent.json",
+    ]);
+  });
+
+  it("is named as not covered by the recommended renewal if it is a user's", async () => {
+    const root = await controlPlane();
+    const pair = await expiredClient(authorityIn(root, "ca"), { notAfter: today - day });
+    put(root, "home/bob/.kube/config", kubeconfigFor(root, pair));
+
+    expect((await runCli(["--root", root], { now: today + 500 * day })).out).toMatch(
+      /^Not covered by the recommended renewal: m1\/home\/bob\/.kube\/config$/m,
+    );
   });
 
   it.each([
@@ -355,6 +384,24 @@ describe("a copy of a CA", () => {
     expect(out).toContain("no process was found that reads m1/etc/agent/trust.pem");
     expect(await cli("rollback", "last", "--yes", ...target)).toMatchObject({ code: 0 });
     expect(read(worker, anchor)).toBe(before);
+  });
+
+  it("is restored from the node's CA if it is empty, and other nodes have it at that path", async () => {
+    const root = await controlPlane();
+    const worker = await workerOf(root);
+    const target = clusterWith(root, worker);
+    const [path, ca] = ["etc/agent/ca.pem", read(root, "etc/kubernetes/pki/ca.crt")];
+    const pair = await expiredClient(authorityIn(root, "ca"), { notAfter: today + 300 * day });
+    putPair(worker, ["etc/agent/a.crt", "etc/agent/a.key"], pair);
+    put(root, path, ca);
+    put(worker, path, "");
+
+    const { nextStep } = JSON.parse((await cli("check", "-o", "json", ...target)).out);
+
+    expect(nextStep.actions).toMatchObject([{ code: "restore-ca-copy", runOn: { node: "w1" } }]);
+    execFileSync("sh", ["-c", nextStep.actions[0].command.replaceAll(" /", ` ${worker}/`)]);
+    expect(read(worker, path)).toBe(ca);
+    expect(await cli("check", ...target)).toMatchObject({ code: 0 });
   });
 
   it("in DER format is converted again, not reissued", async () => {

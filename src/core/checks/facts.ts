@@ -194,6 +194,7 @@ export interface IntactFile {
 export type FoundFile =
   | IntactFile
   | { readonly state: "der"; readonly address: Address; readonly certificate: Certificate }
+  | { readonly state: "inline"; readonly address: Address; readonly certificates: readonly Certificate[] }
   | { readonly state: "damaged"; readonly address: Address };
 
 export interface Facts {

@@ -8,7 +8,15 @@ import type { Facts, FoundFile } from "../facts.ts";
 import { createFileFindingFactory } from "../finding-factory.ts";
 import { chainsToAnchor } from "./issuer-checks.ts";
 
-type Kind = "calico" | "bundled" | "der" | "der-ca" | "intermediate" | "of-intermediate";
+type Kind =
+  | "calico"
+  | "bundled"
+  | "der"
+  | "der-ca"
+  | "inline"
+  | "inline-ca"
+  | "intermediate"
+  | "of-intermediate";
 
 declare module "../../model/checks/finding.ts" {
   interface FindingParams {
@@ -25,8 +33,8 @@ export function checkFoundCertificates(facts: Facts, withinMs: number): readonly
   return (facts.foundFiles ?? []).flatMap((file) => {
     const due = listCertificates(file).flatMap((certificate, index) => {
       // A later CA belongs to a chain or a trust bundle, and has a file of its own.
-      if (!expiresWithin(certificate, facts.at, withinMs) || (index > 0 && isAuthority(certificate)))
-        return [];
+      const isLaterCa = file.state !== "inline" && index > 0 && isAuthority(certificate);
+      if (isLaterCa || !expiresWithin(certificate, facts.at, withinMs)) return [];
       const kind = classify(facts, file, certificate);
       return kind === null ? [] : { path: file.address.path, notAfter: certificate.notAfter, kind };
     });
@@ -37,6 +45,7 @@ export function checkFoundCertificates(facts: Facts, withinMs: number): readonly
 
 function listCertificates(file: FoundFile): readonly Certificate[] {
   if (file.state === "der") return [file.certificate];
+  if (file.state === "inline") return file.certificates;
   return file.state === "present" && file.codec === "pem" ? (file.bundles[0]?.certificates ?? []) : [];
 }
 
@@ -53,6 +62,7 @@ function classify(
   if (!chainsToAnchor(certificate, [], anchors)) return "of-intermediate";
   const isCaCopy = anchors.some(({ spkiDer }) => equalBytes(spkiDer, certificate.spkiDer));
   if (file.state === "der") return isCaCopy ? "der-ca" : "der";
+  if (file.state === "inline") return isCaCopy ? "inline-ca" : "inline";
   if (!isAuthority(certificate)) return certificate === listCertificates(file)[0] ? null : "bundled";
   return isCaCopy ? null : "intermediate";
 }

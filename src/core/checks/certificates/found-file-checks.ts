@@ -24,6 +24,8 @@ declare module "../../model/checks/finding.ts" {
       readonly path: string;
       readonly fault: "damaged" | "other-issuer" | "expired" | "key" | "reference" | "missing";
       readonly owner?: string;
+      /** The node's CA certificate, if other nodes have a copy of it at `path`. */
+      readonly caPath?: string;
     };
     "search-incomplete": { readonly path: string; readonly limit: SearchGap["cause"] };
   }
@@ -89,10 +91,30 @@ function checkNeighbors(facts: Facts, directories: ReadonlySet<string>): readonl
     .flatMap((file) => {
       const fault = findFault(facts, file);
       const report = createFileFindingFactory(file.address);
-      return fault === null
-        ? []
-        : report("found-file-unusable", "warning", { path: file.address.path, fault });
+      if (fault === null) return [];
+      const source = fault === "damaged" ? findCopiedCa(facts, file.address) : {};
+      return report("found-file-unusable", "warning", { path: file.address.path, fault, ...source });
     });
+}
+
+/** Returns the path of the node's CA certificate of which another node has a copy at the damaged file's path. */
+function findCopiedCa(
+  { foundFiles = [], authorities }: Facts,
+  damaged: Address,
+): { readonly caPath?: string } {
+  const copies = foundFiles.flatMap((file) =>
+    file.state === "present" && file.isSingle && file.address.path === damaged.path
+      ? (file.bundles[0]?.certificates ?? [])
+      : [],
+  );
+  const source = [...authorities.values()].find(
+    ({ slot, certificate, signing }) =>
+      slot.node === damaged.node &&
+      certificate.state === "present" &&
+      certificate.value.certificates.length === 1 &&
+      copies.some(({ der }) => signing !== null && equalBytes(der, signing.der)),
+  );
+  return source === undefined ? {} : { caPath: source.slot.certificate.path };
 }
 
 /** Returns the found files that consist of a CA certificate of the cluster, outside the system's trust store. */

@@ -34,17 +34,37 @@ export function parseFoundFile(reading: ObjectReading, subjects: readonly Uint8A
   if (bytes[0] === derSequence && !isAppError(attempt(() => parseCertificate(bytes))))
     return { state: "der", address, certificate: parseCertificate(Uint8Array.from(bytes)) };
   const { blocks, faults } = parsePem(bytes);
-  const wanted =
-    blocks.length > maxChainLength ? blocks.filter((one) => mayBeOfCluster(one, subjects)) : blocks;
+  const wanted = selectBlocks(blocks, subjects);
   const certificates = parse(wanted);
   if (certificates.length > 0) {
     const bundles = [{ cluster: null, certificates }];
     return { state: "present", address, object, codec: "pem", bundles, isSingle: blocks.length === 1 };
   }
   const isDamaged = isBlank || faults.length > 0 || wanted.some(({ label }) => label === "CERTIFICATE");
-  return isDamaged && /\.(?:crt|cert?|pem)$|kubeconfig$/.test(address.path)
-    ? { state: "damaged", address }
-    : null;
+  if (/\.(?:crt|cert?|pem)$|kubeconfig$/.test(address.path))
+    return isDamaged ? { state: "damaged", address } : null;
+  const inline = parse(selectBlocks(listInlineBlocks(asBuffer(bytes)), subjects));
+  return inline.length > 0 ? { state: "inline", address, certificates: inline } : null;
+}
+
+type Block = Pick<PemBlock, "label" | "der">;
+
+function selectBlocks(blocks: readonly Block[], subjects: readonly Uint8Array[]): readonly Block[] {
+  return blocks.length > maxChainLength ? blocks.filter((one) => mayBeOfCluster(one, subjects)) : blocks;
+}
+
+/** Returns the certificates in a configuration file, whose lines are indented or joined by `\n`. No key becomes a string. */
+function listInlineBlocks(content: Buffer): readonly Block[] {
+  const begin = "-----BEGIN CERTIFICATE-----";
+  const blocks: Block[] = [];
+  for (let at = content.indexOf(begin); at >= 0; at = content.indexOf(begin, at + begin.length)) {
+    const start = at + begin.length;
+    const text = content.toString("latin1", start, content.indexOf("-----", start));
+    const base64 = text.replaceAll(/\\[nr]|\s/g, "");
+    // This leaves out a certificate in a comment.
+    if (/^[\w+/=]+$/.test(base64)) blocks.push({ label: "CERTIFICATE", der: Buffer.from(base64, "base64") });
+  }
+  return blocks;
 }
 
 /** Checks whether a kubeconfig ends inside the certificate or key of its only user. Such a file can still be valid YAML. */
@@ -62,13 +82,13 @@ export function isLargeBundle(bytes: Uint8Array): boolean {
   return bytes.length > 64 * 1024 && !asBuffer(bytes).includes("client-certificate");
 }
 
-function mayBeOfCluster({ der }: PemBlock, subjects: readonly Uint8Array[]): boolean {
+function mayBeOfCluster({ der }: Block, subjects: readonly Uint8Array[]): boolean {
   return [...subjects.map(asBuffer), "kube", "k8s", "etcd", "front-proxy"].some((name) =>
     asBuffer(der).includes(name),
   );
 }
 
-function parse(blocks: readonly PemBlock[]): readonly Certificate[] {
+function parse(blocks: readonly Block[]): readonly Certificate[] {
   return blocks.flatMap(({ label, der }) => {
     const certificate = label === "CERTIFICATE" ? attempt(() => parseCertificate(der)) : null;
     return certificate === null || isAppError(certificate) ? [] : certificate;

@@ -31,6 +31,8 @@ const skippedNames = [
   "bin sbin lib lib64 include node_modules site-packages vendor src docs testdata log logs cache http-cache",
   "member manifests static-pod-resources tmp old bak backup backups extracted",
   "alternatives apparmor.d fonts selinux systemd X11",
+  // Security monitors report any program that reads these.
+  "pam.d ssh sudoers.d",
 ].flatMap((names) => names.split(" "));
 
 /** Shell patterns for a whole path. The only special character is `*`, which also matches `/`. */
@@ -44,9 +46,10 @@ export const searchPatterns = {
   /** The links to the public CAs. */
   skippedLinks: ["/etc/ssl/certs/*", "/etc/pki/tls/cert*", "/etc/ssl/cert.pem", "/etc/ssl/ca-bundle.pem"],
   /** Regular files that are found if they contain one of `searchMarkers`. */
-  inspected: "*.conf *config *.yaml *.yml */.kube/* */kubernetes/* */etcd/* */ssl/* *tls/* */certs/*".split(
-    " ",
-  ),
+  inspected: [
+    "*.conf *config *.cfg *.json *.yaml *.yml",
+    "*/etc/*/* */conf/* */.kube/* */kubernetes/* */etcd/* */ssl/* *tls/* */certs/*",
+  ].flatMap((patterns) => patterns.split(" ")),
 } as const;
 
 export const searchMarkers: readonly string[] = [

@@ -19,7 +19,8 @@ export const check = {
   severities,
   colon: ": ",
   comma: ", ",
-  searched: "The search covers /etc, ~/.kube, parts of /opt and /srv, and paths in use, not the whole disk.",
+  searched: "The search covers ~/.kube, parts of /etc, /opt and /srv, and paths in use, not the whole disk.",
+  searchSkips: "It skips backups, hidden files, links to directories, keystores and Secret manifests.",
   sharedProblem: (cause: string) =>
     `${cause}; the certificates of these nodes were not checked and cannot be renewed`,
   onNodes: (names: string, nodes: string) => `${names} (on each of ${nodes})`,

@@ -6,7 +6,8 @@ export const check: typeof english = {
   severities: { critical: "严重", warning: "警告", info: "提示" },
   colon: "：",
   comma: "、",
-  searched: "搜索范围是 /etc、~/.kube、/opt 和 /srv 的一部分以及正在使用的路径，而不是整个磁盘。",
+  searched: "搜索范围是 ~/.kube，/etc、/opt 和 /srv 的一部分，以及正在使用的路径，而不是整个磁盘。",
+  searchSkips: "搜索会跳过备份、隐藏文件、指向目录的链接、keystore 和 Secret 的清单文件。",
   sharedProblem: (cause) => `${cause}；这些节点的证书未经检查，也无法续期`,
   onNodes: (names, nodes) => `${names}（${nodes} 上都有）`,
   headings: {

@@ -39,9 +39,14 @@ function adviseCaCopy(subject: Subject<"ca-copy-outdated">): readonly Action[] {
 }
 
 function adviseUnusable({
-  params: { owner, fault },
+  params: { owner, fault, caPath },
   path,
+  tool,
 }: Subject<"found-file-unusable">): readonly Action[] {
+  if (caPath !== undefined) {
+    const [from, to] = [belowRoot(tool.root, caPath), path].map(shellQuote);
+    return [shell("restore-ca-copy", `rm -f ${to} && cp -p ${from} ${to}`)];
+  }
   if (fault === "missing") return [note("restore-lost-certificate", { path })];
   return [
     owner === undefined ? note("replace-found-file", { path }) : note("update-installer-copy", { owner }),
@@ -50,6 +55,7 @@ function adviseUnusable({
 
 function adviseDue({ params: { kind }, path }: Subject<"found-certificate-due">): readonly Action[] {
   if (kind === "calico") return [note("renew-calico-secret")];
+  if (kind === "inline-ca") return [note("paste-ca", { path })];
   if (kind === "der-ca")
     return [shell("convert-ca", `openssl x509 -in CA -outform der -out ${shellQuote(path)}`)];
   return [

@@ -23,6 +23,8 @@ const limits = {
 
 const kinds = {
   calico: "Calico's client certificate for etcd",
+  inline: "a certificate of the cluster inside a configuration file",
+  "inline-ca": "a copy of a cluster CA inside a configuration file",
   bundled: "a certificate that is not the first in its file",
   der: "a certificate in DER format",
   "der-ca": "a copy of the cluster's CA in DER format",
@@ -54,6 +56,8 @@ export const foundFilesWords = {
         `${params.path} (${kinds[params.kind]}) ${params.notAfter < at ? "expired" : "expires"} on ${formatDate(params.notAfter)}`,
       actions: {
         "renew-calico-secret": `put a valid certificate and key in Calico's Secret (usually calico-etcd-secrets), and restart this node's calico-node pod, which copies them to the node. ${orMove}`,
+        "paste-ca": (p: Texts<"path">) =>
+          `once the CA is renewed, replace its old certificate in ${p.path}, and restart the programs that read the file. ${orMove}`,
         "convert-ca":
           "once the CA is renewed, convert its certificate (replace CA with that file), and restart the programs that read the copy",
         "reissue-with-cluster-ca": (p: Texts<"path">) =>
@@ -69,6 +73,8 @@ export const foundFilesWords = {
       many: (views) =>
         `${views.length} copies of other nodes' etcd certificates have expired or have another issuer, and the installer may distribute them again`,
       actions: {
+        "restore-ca-copy":
+          "other nodes have a copy of the CA at this path; restore it, and restart the programs that read it",
         "replace-found-file": (p: Texts<"path">) =>
           `if a program needs ${p.path}, its administrator has to restore or reissue the file, and restart the program. Otherwise, move the file to a directory named old, which Perennial ignores`,
         "restore-lost-certificate": (p: Texts<"path">) =>

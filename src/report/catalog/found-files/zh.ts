@@ -23,6 +23,8 @@ const limits = {
 
 const kinds = {
   calico: "Calico 访问 etcd 的客户端证书",
+  inline: "内嵌在配置文件中的集群证书",
+  "inline-ca": "内嵌在配置文件中的集群 CA 副本",
   bundled: "不在文件首位的证书",
   der: "DER 格式的证书",
   "der-ca": "DER 格式的集群 CA 副本",
@@ -52,6 +54,7 @@ export const foundFilesWords: Translation<typeof englishWords> = {
         `${params.path}（${kinds[params.kind]}）${params.notAfter < at ? "已" : "将"}于 ${date(params.notAfter)} 过期`,
       actions: {
         "renew-calico-secret": `把有效的证书和私钥写入 Calico 的 Secret（通常是 calico-etcd-secrets），然后重启该节点的 calico-node Pod，它会把这些文件复制到节点上。${orMove}`,
+        "paste-ca": (p) => `CA 续期之后，替换 ${p.path} 中的旧 CA 证书，并重启读取该文件的程序。${orMove}`,
         "convert-ca": "CA 续期之后，转换其证书的格式（把 CA 替换为该文件），并重启读取此副本的程序",
         "reissue-with-cluster-ca": (p) => `请持有集群 CA 私钥的管理员重新签发 ${p.path}。${orMove}`,
         "reissue-with-intermediate": (p) => `请中间 CA 的管理员重新签发 ${p.path}。${orMove}`,
@@ -64,6 +67,7 @@ export const foundFilesWords: Translation<typeof englishWords> = {
       many: (views) =>
         `其他节点的 ${views.length} 个 etcd 证书副本已过期或签发者不符，安装工具可能再次分发它们`,
       actions: {
+        "restore-ca-copy": "其他节点的同一路径是 CA 的副本；请恢复该文件，并重启读取它的程序",
         "replace-found-file": (p) =>
           `如果有程序需要 ${p.path}，请该程序的管理员恢复或重新签发此文件并重启程序；否则把它移到名为 old 的目录，Perennial 会忽略该目录`,
         "restore-lost-certificate": (p) =>

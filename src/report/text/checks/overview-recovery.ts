@@ -83,10 +83,10 @@ export function describeRecovery(
     !restored.some((file) => file.node === node && file.path === address.path);
   const renewed = countOf(here.filter(needsSigning));
   const requested = isWorker ? 0 : countOf(elsewhere.filter(needsSigning));
-  const leftOut = findings.flatMap(({ code, severity, slot, unwritten }) =>
+  const leftOut = findings.flatMap(({ code, params, severity, slot, unwritten }) =>
     code === "certificate-expired" &&
     severity !== "info" &&
-    unwritten !== undefined &&
+    (unwritten !== undefined || params.obstacle?.code === "observed") &&
     slot != null &&
     !renewedSlots.has(slot)
       ? [safeText(slot)]

@@ -49,13 +49,14 @@ export function notVerifiedLine(tool: Tool, lang: Language): string {
   return tool.root === "/" ? bare.notVerified(tool("verify")) : bare.notVerifiedCopy(remoteTool("verify"));
 }
 
-/** Returns the line about where files were searched. Without `wide`, it only qualifies a result that has no problem. */
+/** Returns the lines about where files were searched. Without `wide`, a summary only qualifies a result that has no problem. */
 export function searchScopeLines(
   { certificates, findings }: CheckResult,
   { lang, wide = false }: { readonly lang: Language; readonly wide?: boolean },
 ): readonly string[] {
+  const { searched, searchSkips } = messagesFor(lang).check;
   const isShown = wide || findings.every(({ severity }) => severity === "info");
   return isShown && certificates.some(({ path }) => path.startsWith("/"))
-    ? [messagesFor(lang).check.searched]
+    ? [searched, ...(wide ? [searchSkips] : [])]
     : [];
 }
