@@ -22,6 +22,8 @@ export function useCluster<T extends Hosts>(start: () => Promise<T>): (options?:
   };
   afterEach(async ({ task }) => {
     if (task.result?.state !== "fail" || current === null) return;
+    // Vitest prints the errors only after the last test of the file, which can take an hour.
+    for (const { message } of task.result.errors ?? []) console.error(message);
     console.error(`The logs of the cluster are in ${await saveLogs(current)}`);
     await release();
   });
