@@ -50,6 +50,8 @@ write_api_server_unit() {
   # The API server must also listen on the virtual IP.
   [ "$ENDPOINT" != keepalived ] || flags=("--advertise-address=$(host_address "$1")")
   [ "$API_KIND" != encrypted ] || flags+=("--encryption-provider-config=$(encryption_config_path)")
+  # By default, the API server connects to a node's name, which does not resolve at this site.
+  [ "$HOST_KIND" != names ] || flags+=(--kubelet-preferred-address-types=InternalIP)
   write_unit "$1" kube-apiserver 'Type=notify RestartSec=5' $KUBE_BIN/kube-apiserver \
     "${flags[@]}" --secure-port=6443 "--etcd-servers=$(etcd_endpoints)" "--service-cluster-ip-range=$SERVICE_RANGE" \
     --allow-privileged=true --anonymous-auth=false --api-audiences=api,istio-ca --authorization-mode=Node,RBAC \
