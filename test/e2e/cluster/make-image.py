@@ -1,12 +1,13 @@
 """Packs files into a single-layer image archive, as `docker save` writes it, without a daemon.
 
 Usage: make-image.py NAME:TAG ARCHIVE DESTINATION=SOURCE...
-The first file is the image's command.
+The first file is the image's command. IMAGE_ENVIRONMENT holds further NAME=VALUE pairs for its environment.
 """
 
 import hashlib
 import io
 import json
+import os
 import sys
 import tarfile
 from pathlib import Path, PurePosixPath
@@ -37,11 +38,12 @@ def build_layer(files):
 def main(name, output, *arguments):
     files = [argument.split("=", 1) for argument in arguments]
     layer = build_layer(files)
+    environment = ["PATH=/usr/local/bin:/usr/bin:/bin", *os.environ.get("IMAGE_ENVIRONMENT", "").split()]
     config = json.dumps(
         {
             "architecture": "amd64",
             "os": "linux",
-            "config": {"Env": ["PATH=/usr/local/bin:/usr/bin:/bin"], "Cmd": [files[0][0]]},
+            "config": {"Env": environment, "Cmd": [files[0][0]]},
             "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]},
             "history": [{"created_by": "make-image.py"}],
         }

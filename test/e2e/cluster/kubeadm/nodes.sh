@@ -110,9 +110,9 @@ install_programs() {
   build_image local/images/all/proxy.tar "$REGISTRY/kube-proxy:$VERSION" "$BIN/kube-proxy" \
     /usr/sbin/{ip{,6}tables{,-save,-restore},conntrack} /usr/lib/x86_64-linux-gnu/xtables/*.so
   [ -z "$PRODUCTION" ] || build_coredns_image local/images/all/coredns.tar
-  build_image local/images/control-plane/etcd.tar "$REGISTRY/etcd:$ETCD_TAG" "$debian"/{etcd,etcdctl}
+  IMAGE_ENVIRONMENT=$(server_environment) build_image local/images/control-plane/etcd.tar "$REGISTRY/etcd:$ETCD_TAG" "$debian"/{etcd,etcdctl}
   for name in kube-apiserver kube-controller-manager kube-scheduler; do
-    build_image "local/images/control-plane/$name.tar" "$REGISTRY/$name:$VERSION" "$BIN/$name"
+    IMAGE_ENVIRONMENT=$(server_environment) build_image "local/images/control-plane/$name.tar" "$REGISTRY/$name:$VERSION" "$BIN/$name"
   done
 }
 

@@ -3,6 +3,9 @@
 
 has_ecdsa_keys() { [ "$API_KIND" = ecdsa ]; }
 
+# Prints the environment of etcd and the API servers. With Go's defaults, five of each with 400 MiB of data need more than 24 GiB.
+server_environment() { [ "$API_KIND" != large ] || echo GOMEMLIMIT=1400MiB; }
+
 # kubeasz always disables anonymous access.
 rejects_anonymous() { is_systemd || [ "$API_KIND" = encrypted ]; }
 

@@ -16,6 +16,7 @@ site_kubelet_flags() {
 node_addresses() { for_families "$(host_address "$1" 4)" "$(host_address "$1" 6)"; }
 
 customize_host() {
+  [ -z "$(server_environment)" ] || printf '[Manager]\nDefaultEnvironment=%s\n' "$(server_environment)" >"$1/etc/systemd/system.conf"
   case $HOST_KIND in
     proxy) echo "SetEnv $PROXY_SETTINGS" >>"$1/etc/ssh/sshd_config" ;;
     chinese) install_chinese "$1" ;;
