@@ -28,8 +28,9 @@ cached() {
 # unpack_debian SUITE PACKAGE...: unpacks packages from this machine's Debian mirror into the current directory, without installing them.
 unpack_debian() {
   local mirror package
+  # Without an empty status file, apt selects the installed version of a package, which the suite may not have.
   local apt=(env -u SSL_CERT_FILE apt-get -o "Dir::Etc::SourceList=$PWD/apt/list" -o Dir::Etc::SourceParts=/dev/null
-    -o "Dir::State::Lists=$PWD/apt/lists" -o "Dir::Cache=$PWD/apt" -o Acquire::Retries=3)
+    -o "Dir::State::Lists=$PWD/apt/lists" -o Dir::State::status=/dev/null -o "Dir::Cache=$PWD/apt" -o Acquire::Retries=3)
   # shellcheck disable=SC2016 # apt expands it
   mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' | grep -v security | grep -m1 '/debian/*$') ||
     fail "apt has no Debian mirror" || return 1
