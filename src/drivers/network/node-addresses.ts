@@ -34,7 +34,9 @@ export function openNodeAddresses(host: Host): NodeAddresses {
       throw new AppError("command-failed", { command: "ip addr", reason: makeReason("no-answer") });
     },
     async retain(address, seconds) {
-      const options = `${toPrefix(address)} dev lo valid_lft ${Math.ceil(seconds)} preferred_lft 0`;
+      // Linux adds a route for an IPv6 address, and keeps it when the address is gone. It would hide the next holder from this node.
+      const route = address.includes(":") ? " noprefixroute" : "";
+      const options = `${toPrefix(address)} dev lo valid_lft ${Math.ceil(seconds)} preferred_lft 0${route}`;
       await execute(
         `if ${isRetained(address)}; then ip addr change ${options}; else ip addr add ${options}; fi`,
       );

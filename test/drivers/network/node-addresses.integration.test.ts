@@ -93,17 +93,20 @@ describe("a node's addresses", needs("lab-hosts", "keepalived", "socat", "ss"), 
     expect(await run(`ip route get ${address}`)).toMatch(/^local /);
     await addresses.release(address, 6443);
     expect(await listPorts()).toEqual(["443"]);
-    expect(await run("ip addr")).not.toContain(address);
+    expect(await run("ip addr; ip route show table all")).not.toContain(address);
   });
 
   it("lose a retained address by themselves, and keep the operator's own on the loopback interface", async () => {
     const { addresses, run } = await startNode();
     await run("ip addr add 192.0.2.11/32 dev lo");
 
-    for (const address of ["192.0.2.11", "192.0.2.10"]) await addresses.retain(address, 1);
+    for (const address of ["192.0.2.11", "192.0.2.10", "2001:db8::10"])
+      for (const seconds of [600, 1]) await addresses.retain(address, seconds);
     await addresses.release("192.0.2.11", 6443);
 
-    await expect.poll(() => run("ip addr"), patience).not.toContain("192.0.2.10");
+    await expect
+      .poll(() => run("ip addr; ip route show table all"), patience)
+      .not.toMatch(/192\.0\.2\.10|2001:db8::10/);
     expect(await run("ip -o addr")).toMatch(/192\.0\.2\.11.*valid_lft forever/);
   });
 });
