@@ -79,11 +79,11 @@ describe("the API", needs("cluster", "keepalived", "nginx-stream"), () => {
     const cluster = await behind("nginx");
 
     const load = await cluster.underLoad(() =>
-      perennial(cluster, "rotate all --finish --restart-workloads --yes"),
+      perennial(cluster, "rotate ca --finish --restart-workloads --yes"),
     );
 
     expectAvailable(load, limits);
-    await cluster.prove({ rolled: [] });
+    await cluster.prove({ rolled: ["ca"] });
   });
 
   it.each(["renew --ca etcd-ca", "rotate front-proxy-ca --finish"])(

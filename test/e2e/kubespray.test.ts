@@ -1,6 +1,8 @@
 // The cluster of production.test.ts with Kubespray's paths, owners and names, and etcd under systemd.
 import { describe } from "vitest";
 import { needs } from "../support/prerequisites.ts";
+import { startCluster } from "./cluster/cluster.ts";
+import { useCluster } from "./cluster/use-cluster.ts";
 import { testProductionCluster } from "./production-suite.ts";
 import { byDefault } from "./tags.ts";
 
@@ -8,10 +10,11 @@ describe(
   "a production cluster with Kubespray's layout",
   { ...needs("cluster", "coredns"), ...byDefault },
   () => {
-    testProductionCluster({
-      layout: "kubespray",
-      leaves: ["kubernetes/ssl/apiserver.crt", "ssl/etcd/ssl/member-m2.pem"],
-      cas: ["kubernetes/ssl/ca.crt", "ssl/etcd/ssl/ca.pem"],
-    });
+    const getCluster = useCluster(() =>
+      startCluster({ workers: 2, layout: "kubespray", isProduction: true }),
+    );
+
+    // The sites renew all leaf certificates of this layout under load.
+    testProductionCluster(getCluster, ["kubernetes/ssl/ca.crt", "ssl/etcd/ssl/ca.pem"]);
   },
 );

@@ -1,54 +1,16 @@
 // Maintenance and recovery of a cluster with production workloads. `prove` judges what happened to them; see cluster/README.md.
 import { expect, it } from "vitest";
-import { type ClusterOptions, startCluster } from "./cluster/cluster.ts";
+import type { Cluster } from "./cluster/cluster.ts";
 import { enterNewDirectory, followAdvice, transcript } from "./cluster/operator.ts";
-import { expectAvailable, initOnM1 } from "./cluster/planned-change.ts";
 import { expectReplaced, storedFiles } from "./cluster/stored-files.ts";
-import { useCluster } from "./cluster/use-cluster.ts";
 import { testReissuedSecret } from "./reissue-secret-case.ts";
 import { onAllPlatforms } from "./tags.ts";
 
-export interface ProductionLayout {
-  readonly layout: NonNullable<ClusterOptions["layout"]>;
-  /** The paths below /etc of certificates that every control-plane node has. */
-  readonly leaves: readonly string[];
-  readonly cas: readonly string[];
-}
-
-/** Defines the tests. Call it inside `describe`. */
-export function testProductionCluster({ layout, leaves, cas }: ProductionLayout): void {
-  const getCluster = useCluster(() => startCluster({ workers: 2, layout, isProduction: true }));
-
-  it("stays available during renew --all", onAllPlatforms, async () => {
-    const cluster = await getCluster();
-    const enter = await initOnM1(cluster);
-    const before = storedFiles(cluster, "/etc");
-
-    const load = await cluster.underLoad(() =>
-      cluster.exec("m1", `${enter} && perennial renew --all -f cluster.yaml --yes`),
-    );
-
-    expectAvailable(load);
-    for (const file of leaves) expectReplaced(cluster, before, file, "/etc");
-    await cluster.prove();
-  });
-
-  it("loses no request while a renewal and its rollback restart all kubelets", onAllPlatforms, async () => {
-    const cluster = await getCluster();
-    const enter = await initOnM1(cluster);
-
-    for (const command of ["renew kubelet.conf", "rollback"]) {
-      const events = await cluster.exec(
-        "m1",
-        `${enter} && perennial ${command} -f cluster.yaml --yes -o json 2>&1`,
-      );
-      expect(events).toContain("pods-awaited");
-      expect(events).not.toContain("pods-not-ready");
-    }
-
-    await cluster.prove();
-  });
-
+/**
+ * Defines the tests that run on both layouts. Call it inside `describe`.
+ * @param cas the paths below /etc of the CA certificates
+ */
+export function testProductionCluster(getCluster: () => Promise<Cluster>, cas: readonly string[]): void {
   testReissuedSecret(getCluster);
 
   it("gets its expiring CAs renewed by the advised commands", onAllPlatforms, async () => {

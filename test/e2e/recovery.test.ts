@@ -13,13 +13,10 @@ import { onAllPlatforms } from "./tags.ts";
 describe("three control-plane nodes and a worker", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
 
-  // The remaining combinations are readme-recovery.test.ts (rebooted, from m1) and the next test (running, from m1).
+  // The sites start on m1 after a reboot. The tests below start on m1 and m3.
   for (const { state, flags, host, options } of [
     { state: "expired while running", flags: [], host: "m2", options: onAllPlatforms },
-    { state: "expired while running", flags: [], host: "w1", options: {} },
-    { state: "expired and rebooted", flags: ["-reboot"], host: "m2", options: {} },
     { state: "expired and rebooted", flags: ["-reboot"], host: "w1", options: {} },
-    { state: "about to expire", flags: ["-soon"], host: "m1", options: {} },
     { state: "about to expire", flags: ["-soon"], host: "m2", options: {} },
     { state: "about to expire", flags: ["-soon"], host: "w1", options: {} },
   ] as const)

@@ -93,7 +93,7 @@ describe("an interrupted key rotation", needs("cluster"), () => {
   it("continues after the repair of files that were damaged meanwhile", async () => {
     const cluster = await getCluster();
     await cluster.mark();
-    await killInStage(cluster, rotate, "trust");
+    await killInStage(cluster, "rotate ca --finish --restart-workloads --yes", "trust");
     await cluster.exec("w1", "rm $(realpath /var/lib/kubelet/pki/kubelet-client-current.pem)");
 
     const refused = await tryPerennial(cluster, "resume");
@@ -103,6 +103,6 @@ describe("an interrupted key rotation", needs("cluster"), () => {
     await perennial(cluster, `${/runs close \S+/.exec(refused.err)?.[0]} --yes`);
     await perennial(cluster, "renew --yes");
     await perennial(cluster, "resume");
-    await cluster.prove({ rolled: [] });
+    await cluster.prove({ rolled: ["ca"] });
   });
 });

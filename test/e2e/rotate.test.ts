@@ -28,17 +28,16 @@ async function removeCaKeys(cluster: Cluster): Promise<void> {
 describe("a key rotation", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
 
-  // The sites rotate all keys together. The next tests rotate `ca`, and dashboard.test.ts rotates `front-proxy-ca`.
-  for (const key of ["etcd-ca", "sa"])
-    it(`replaces ${key} while the API stays available`, async () => {
-      const cluster = await getCluster();
-      await cluster.mark();
+  // The sites rotate all keys together. dashboard.test.ts rotates `front-proxy-ca`, and rotate-jwks.test.ts rotates `sa`.
+  it("replaces etcd-ca while the API stays available", async () => {
+    const cluster = await getCluster();
+    await cluster.mark();
 
-      const load = await cluster.underLoad(() => perennial(cluster, `rotate ${key} --finish ${flags}`));
+    const load = await cluster.underLoad(() => perennial(cluster, `rotate etcd-ca --finish ${flags}`));
 
-      await cluster.prove({ rolled: [key] });
-      expectAvailable(load);
-    });
+    await cluster.prove({ rolled: ["etcd-ca"] });
+    expectAvailable(load);
+  });
 
   it("installs a supplied CA, after which kubeadm joins a node with the printed hash", async () => {
     const cluster = await getCluster({ leavesChange: true });

@@ -15,11 +15,20 @@ const sites = selectSites(process.env["PERENNIAL_E2E_SITES"] ?? "1:12");
 const platform = process.env["PERENNIAL_E2E_PLATFORM"] ?? defaultPlatform;
 const rotated = new Set(selectRotatedSites(sites));
 
-/** The API server's certificate and the cluster CA, below /etc/kubernetes. */
+/** The certificates of the API server and of etcd, and the cluster CA, below /etc. */
 const files = {
-  kubeadm: { server: "pki/apiserver.crt", ca: "pki/ca.crt" },
-  kubespray: { server: "ssl/apiserver.crt", ca: "ssl/ca.crt" },
-  systemd: { server: "ssl/kubernetes.pem", ca: "ssl/ca.pem" },
+  kubeadm: {
+    servers: ["kubernetes/pki/apiserver.crt", "kubernetes/pki/etcd/peer.crt"],
+    ca: "kubernetes/pki/ca.crt",
+  },
+  kubespray: {
+    servers: ["kubernetes/ssl/apiserver.crt", "ssl/etcd/ssl/member-m1.pem"],
+    ca: "kubernetes/ssl/ca.crt",
+  },
+  systemd: {
+    servers: ["kubernetes/ssl/kubernetes.pem", "kubernetes/ssl/etcd.pem"],
+    ca: "kubernetes/ssl/ca.pem",
+  },
 } as const;
 
 /** With fewer than three etcd members, a restart interrupts the API. No write may be lost even then. */
@@ -48,19 +57,19 @@ for (const site of sites.filter(({ kubernetes }) => kubernetes === platform))
 
       it("is renewed under load", onAllPlatforms, async () => {
         const { cluster, operator } = await arrive();
-        const before = storedFiles(cluster);
+        const before = storedFiles(cluster, "/etc");
         await operator.type("init");
 
         const load = await cluster.underLoad(() => operator.follow("renew --all -f cluster.yaml"));
 
         expectGuarantee(load, site);
-        expectReplaced(cluster, before, files[site.layout].server);
+        for (const file of files[site.layout].servers) expectReplaced(cluster, before, file, "/etc");
         await cluster.prove();
       });
 
       it("has its CA renewed under load", onAllPlatforms, async () => {
         const { cluster, operator } = await arrive();
-        const before = storedFiles(cluster);
+        const before = storedFiles(cluster, "/etc");
         await operator.type("init");
 
         const load = await cluster.underLoad(() =>
@@ -68,7 +77,7 @@ for (const site of sites.filter(({ kubernetes }) => kubernetes === platform))
         );
 
         expectGuarantee(load, site);
-        expectReplaced(cluster, before, files[site.layout].ca);
+        expectReplaced(cluster, before, files[site.layout].ca, "/etc");
         await cluster.prove();
       });
 

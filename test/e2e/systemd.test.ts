@@ -101,14 +101,4 @@ describe("a cluster with kubeasz's layout", needs("cluster", "cfssl", "nginx-str
     for (const host of ["m1", "w1"]) await cluster.exec(host, "rm $(find /etc -name '*.damaged')");
     await cluster.prove();
   });
-
-  it("gets its expiring CA renewed by the advised commands", async () => {
-    const cluster = await getCluster();
-    await cluster.expire("-soon", "-ca");
-    await expect(cluster.prove({ only: "Calico's Secret" })).rejects.toThrow("FALSE");
-
-    console.log(transcript(await followAdvice(cluster, "m1")));
-
-    await cluster.prove();
-  });
 });

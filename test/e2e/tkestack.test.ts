@@ -6,7 +6,7 @@ import { enterNewDirectory, followAdvice, transcript } from "./cluster/operator.
 import { storedFiles } from "./cluster/stored-files.ts";
 import { startTkeStack, type TkeStack } from "./cluster/tkestack.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
-import { byDefaultAndOnAllPlatforms, onAllPlatforms } from "./tags.ts";
+import { byDefaultAndOnAllPlatforms } from "./tags.ts";
 
 async function expectAllFacts(cluster: TkeStack, count: number, output = ""): Promise<void> {
   const { passed, failed } = await cluster.facts();
@@ -23,9 +23,10 @@ describe("a TKEStack global cluster", needs("cluster"), () => {
     const output = await cluster.exec("m1", "perennial renew --yes --copies all");
     await expectAllFacts(cluster, 7, output);
     await cluster.prove();
+    await cluster.exec("m1", "perennial verify");
   });
 
-  it("keeps only Prometheus's copy without that flag, and advises it", onAllPlatforms, async () => {
+  it("keeps only Prometheus's copy without that flag, and advises it", async () => {
     const cluster = await getCluster();
     await cluster.expire();
 

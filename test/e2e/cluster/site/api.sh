@@ -41,8 +41,8 @@ harden_api_servers() {
       "$host/$KUBE/manifests/kube-apiserver.yaml" >"$host/root/kube-apiserver.yaml"
     cat "$host/root/kube-apiserver.yaml" >"$host/$KUBE/manifests/kube-apiserver.yaml"
     rm "$host/root/kube-apiserver.yaml"
-    wait_for "$host rejects anonymous requests" 180 api_is_hardened "$host"
   done
+  wait_for "the API servers reject anonymous requests" 240 each "$CONTROL" api_is_hardened
 }
 
 api_is_hardened() {
