@@ -51,7 +51,7 @@ export const scenarios = /** @type {const} */ ({
   endpoints: ["1.34"],
   timer: ["1.34"],
   "rotate-production": ["1.34"],
-  "rotate-upgrade": ["1.34"],
+  upgrade: ["1.34"],
   "rotate-jwks": ["1.34"],
   "single-node": ["1.34", "1.20"],
   guides: ["1.34"],

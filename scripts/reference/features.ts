@@ -61,7 +61,7 @@ export const coverage: Readonly<Record<Scenario, Coverage | null>> = {
   rotate: ["rotate"],
   "rotate-faults": ["rotate"],
   "rotate-production": ["rotate", [/Kubespray/, "kubespray"]],
-  "rotate-upgrade": ["rotate"],
+  upgrade: ["rotate", [/renewal/, "resume"]],
   "rotate-jwks": ["rotate"],
   "single-node": [
     "renew",

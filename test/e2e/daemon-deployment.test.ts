@@ -27,7 +27,7 @@ const root = resolve(import.meta.dirname, "../..");
 const namespace = "perennial";
 const password = "correct horse";
 const volume = "/var/lib/perennial-volume";
-const previousRelease = { commit: "6ed9d155", version: "0.2.0" };
+const previousRelease = { commit: "47e9bc97", version: "0.2.0" };
 
 async function importImage(cluster: Cluster, host: string, archive: string): Promise<void> {
   copyFileSync(archive, cluster.path(host, "/root/image.tar"));
