@@ -6,6 +6,12 @@ has_ecdsa_keys() { [ "$API_KIND" = ecdsa ]; }
 # Prints the environment of etcd and the API servers. With Go's defaults, five of each with 400 MiB of data need more than 24 GiB.
 server_environment() { [ "$API_KIND" != large ] || echo GOMEMLIMIT=1400MiB; }
 
+# A site's data is older than the last compaction. Otherwise, each watch that resumes after a member's restart makes another member
+# read all 400 MiB while it blocks writes.
+compact_etcd() {
+  etcd_client --command-timeout=60s compact --physical "$(etcd_client get /none -w fields | awk '/"Revision"/ {print $3}')" >/dev/null
+}
+
 # kubeasz always disables anonymous access.
 rejects_anonymous() { is_systemd || [ "$API_KIND" = encrypted ]; }
 

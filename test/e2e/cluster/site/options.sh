@@ -53,6 +53,7 @@ complete_site() {
   esac
   if [ "$API_KIND" = large ]; then
     (exec_tool fill "$WORK/kubeconfig" 400)
+    compact_etcd
     wait_for "the cluster is healthy with its data" 240 cluster_is_healthy
   fi
   [ "$ACCESS" != sudo ] || harden -password
