@@ -172,6 +172,7 @@ describe("the login under sudo", needs("sudo-site"), () => {
 
       expect(out).toContain("Connection refused");
       expect(out).toContain("add ssh: {host: ADDRESS} to each remote node in cluster.yaml");
+      expect(out).toContain("instead of the next step: sudo bin/perennial renew -f cluster.yaml");
       expect(await site.asRoot("cat cluster.yaml")).not.toContain("{host: m2}");
     });
   });

@@ -1,6 +1,7 @@
 // An operator at a terminal on m1, who knows the site's login and types only the commands of the manual and of Perennial's output.
-import { appendFileSync, readFileSync, rmSync } from "node:fs";
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { parseDocument } from "yaml";
 import { shellQuote } from "../../../src/report/shell.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { startCommand } from "../cluster/process.ts";
@@ -9,6 +10,9 @@ import type { Site } from "./generate.ts";
 /** These values are those of ../cluster/lib/harden.sh and ../cluster/site/access.sh. */
 const password = "night-shift-7";
 const jumpHost = "jump:2222";
+
+/** The advice of `init` to edit the cluster file, and the command that follows. */
+const sshHostAdvice = /ssh: \{host: ADDRESS\}.*(?:: |：)(.*)/;
 
 /** More commands than this are a loop. */
 const maxCommands = 8;
@@ -33,6 +37,7 @@ export function createOperator(cluster: Cluster, site: Site): SiteOperator {
   const isRoot = site.access !== "sudo";
   const ssh = ["ssh", "-F", join(cluster.directory, "ssh_config"), "-l", isRoot ? "root" : "ops"];
   const program = `${isRoot ? "" : "sudo "}bin/perennial`;
+  const directory = `${isRoot ? "/root" : "/home/ops"}/perennial`;
   const log = (line: string): void => appendFileSync(join(cluster.directory, "perennial.log"), `${line}\n`);
 
   async function run(advised: string): Promise<{ readonly code: number; readonly text: string }> {
@@ -48,7 +53,23 @@ export function createOperator(cluster: Cluster, site: Site): SiteOperator {
         onLine: (line) => log(`${new Date().toISOString().slice(11, 19)} ${line}`),
       },
     ).result;
-    return { code, text: `$ ${command}\n${out.replaceAll("\r", "")}${err}` };
+    const text = `$ ${command}\n${out.replaceAll("\r", "")}${err}`;
+    if (sshHostAdvice.test(text)) await addSshHosts();
+    return { code, text };
+  }
+
+  /** Only the operator knows which host is which node, if neither the address nor the name of a node leads to its sshd. */
+  async function addSshHosts(): Promise<void> {
+    if (site.network !== "management" || site.host !== "names")
+      throw new Error(
+        "init has not found the SSH addresses, although a node's address or name leads to them",
+      );
+    const path = cluster.path("m1", `${directory}/cluster.yaml`);
+    const file = parseDocument(readFileSync(path, "utf8"));
+    for (const [index, { name }] of (file.toJS() as { nodes: readonly { name: string }[] }).nodes.entries())
+      if (name !== "m1")
+        file.setIn(["nodes", index, "ssh", "host"], (await cluster.exec(name, "hostname -i")).trim());
+    writeFileSync(path, file.toString());
   }
 
   return {
@@ -66,7 +87,7 @@ export function createOperator(cluster: Cluster, site: Site): SiteOperator {
       await run(`[ -f cluster.yaml ] || ${program} init`);
       const { code, text } = await run(`${program} ${command} -f cluster.yaml -o json >findings.json`);
       if (code !== 0 && code !== 3) throw new Error(`the command exited with ${code}\n${text}`);
-      const file = cluster.path("m1", `${isRoot ? "/root" : "/home/ops"}/perennial/findings.json`);
+      const file = cluster.path("m1", `${directory}/findings.json`);
       const { findings } = JSON.parse(readFileSync(file, "utf8")) as { findings: readonly Finding[] };
       return findings.filter(({ severity }) => severity !== "info");
     },
@@ -101,6 +122,8 @@ function lastLine(text: string): string {
 
 /** Returns the Perennial commands of the last next step, in either language. It is one line, or a list below a heading. */
 function readNext(text: string): string[] | undefined {
+  const afterEditing = sshHostAdvice.exec(text)?.[1];
+  if (afterEditing !== undefined) return [afterEditing];
   const [, line = "", list = ""] =
     [...text.matchAll(/^(?:Next|下一步|若以上)[^:：\n]*[:：] *(.*)\n((?: +-> .*\n)*)/gm)].at(-1) ?? [];
   const commands =

@@ -97,19 +97,22 @@ function closing({ draft, next }: InitOutcome, login: TriedLogin, options: InitO
   const written = init.written(options.out, nodes.map(nodeText).join(", "));
   const suggested = suggestSshOptions(login);
   const retry = { ...options, ...suggested };
-  if (suggested !== null && suggested.askPass !== true)
-    return [
-      written,
-      ...(suggested.sshPort === undefined ? [] : [init.otherNetwork(options.out)]),
-      init.retry(repeatInit(options, ownArguments(retry))),
-      "",
-    ].join("\n");
   const ofCluster = toolCommand([
     "-f",
     options.out,
     ...(retry.askPass === true ? ["-k"] : []),
     ...(retry.askBecomePass === true ? ["-K"] : []),
   ]);
+  const nextCommand = ofCluster(
+    next === null ? "" : next.code === "renew" && !next.needsRepair ? renewalArguments(next) : "check",
+  );
+  if (suggested !== null && suggested.askPass !== true)
+    return [
+      written,
+      ...(suggested.sshPort === undefined ? [] : [init.otherNetwork(options.out, nextCommand)]),
+      init.retry(repeatInit(options, ownArguments(retry))),
+      "",
+    ].join("\n");
   const placeholders = { ...options, node: ["NAME=ADDRESS"], worker: ["NAME=ADDRESS"] };
   const withMembers = { ...options, node: [...options.node, ...unnamedMembers.map((one) => `NAME=${one}`)] };
   const reached = login.nodeCount - login.errors.length;
@@ -128,12 +131,7 @@ function closing({ draft, next }: InitOutcome, login: TriedLogin, options: InitO
     ...(nodes.length === 1 && !isComplete && unnamedMembers.length === 0
       ? [init.alone(repeatInit(options, ownArguments(placeholders)))]
       : []),
-    init.next(
-      ofCluster(
-        next === null ? "" : next.code === "renew" && !next.needsRepair ? renewalArguments(next) : "check",
-      ),
-      isComplete,
-    ),
+    init.next(nextCommand, isComplete),
     "",
   ].join("\n");
 }

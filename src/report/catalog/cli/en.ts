@@ -252,8 +252,8 @@ export const cliEn = {
       `SSH login and root access work on ${count} of ${total} remote ${total === 1 ? "node" : "nodes"}.`,
     noLogin: (command: string) =>
       `The login failed on every remote node. For another login, add --ssh-user, --ssh-key, --ssh-port or --ssh-jump to: ${command}`,
-    otherNetwork: (path: string) =>
-      `If SSH listens on other addresses, add ssh: {host: ADDRESS} to each remote node in ${path} instead of the next step.`,
+    otherNetwork: (path: string, command: string) =>
+      `If SSH listens on other addresses, add ssh: {host: ADDRESS} to each remote node in ${path}, and run this instead of the next step: ${command}`,
     retry: (command: string) => `Next, fill in the SSH login of the nodes: ${command}`,
     unnamedMembers: (command: string) =>
       `etcd has other members, but the names of their nodes could not be read. Specify them, and any workers with --worker: ${command}`,

@@ -201,8 +201,8 @@ export const cliZh: typeof cliEn = {
     loggedIn: (count, total) => `${total} 个远程节点中，${count} 个可以通过 SSH 登录并获得 root 权限。`,
     noLogin: (command) =>
       `所有远程节点均登录失败。如需其他登录方式，请在以下命令后加上 --ssh-user、--ssh-key、--ssh-port 或 --ssh-jump：${command}`,
-    otherNetwork: (path) =>
-      `如果 SSH 监听在其他地址上，请在 ${path} 中为每个远程节点添加 ssh: {host: ADDRESS}，无需执行下一步。`,
+    otherNetwork: (path, command) =>
+      `如果 SSH 监听在其他地址上，请在 ${path} 中为每个远程节点添加 ssh: {host: ADDRESS}，然后跳过下一步，改为运行：${command}`,
     retry: (command) => `下一步，填写节点的 SSH 登录信息：${command}`,
     unnamedMembers: (command) =>
       `etcd 还有其他成员，但未能读取其节点名称。请指定这些节点，如有工作节点请用 --worker 指定：${command}`,
