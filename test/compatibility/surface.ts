@@ -88,6 +88,7 @@ export function questionsFor(release: string, directory: string): Questions {
     "4b34227": questionsOf4b34227,
     "6ed9d155": questionsOf6ed9d155,
     "47e9bc97": questionsOf47e9bc97,
+    "1.0.0": questionsOfVersion1,
   });
   const last = added.findIndex(([name]) => name === release);
   const known = last === -1 ? added : added.slice(0, last + 1);
@@ -187,6 +188,25 @@ function questionsOf47e9bc97(directory: string): Questions {
     "check with an issued kubeconfig": ["check", ...issued, ...json],
     "kubeconfig issue to an existing file": [...issue, at("one/oncall.conf"), "oncall"],
     "kubeconfig issue for a reserved name": [...issue, at("scratch/reserved.conf"), "system:admin"],
+  };
+}
+
+function questionsOfVersion1(directory: string): Questions {
+  const at = (path: string): string => join(directory, path);
+  const json = ["-o", "json"];
+  const done = ["--root", at("one/finished")];
+  return {
+    "renew --unattended with nothing due": ["renew", "--unattended", ...done, ...json],
+    "renew --unattended beside an open run": ["renew", "--unattended", "--root", at("one/cut-off"), ...json],
+    "runs follow": ["runs", "follow", ...done],
+    "kubeconfig issue --dry-run": ["kubeconfig", "issue", "oncall", "--dry-run", ...done, ...json],
+    "diagnose a log with a cluster file": [
+      "diagnose",
+      at("one/kubelet.log"),
+      "-f",
+      at("several/before/cluster.yaml"),
+      ...json,
+    ],
   };
 }
 

@@ -55,6 +55,14 @@ copies: []
 nodes: [{name: m1, local: true}]
 renewalPolicy: {renew: manual, kubeletCsrs: auto, before: 720h30m, windows: [{days: [Sat], from: "22:00", to: "24:00"}]}
 `,
+  "cluster-site.yaml": `apiVersion: perennial/v1
+kind: Cluster
+name: hardened
+ssh: {user: ops, sudo: true, asInvokingUser: true}
+acceptUncheckedBackends: true
+loadBalancer: {pause: 60s, removeBackend: drain $NODE_NAME, addBackend: enable $NODE_ADDRESS}
+nodes: [{name: m1, local: true}, {name: m2, address: "[2001:db8::12]"}]
+`,
   "web-defaults.yaml": `rate_limit: {burst: 100}
 `,
   "cluster-kubeconfig.yaml": `apiVersion: perennial/v1
