@@ -199,7 +199,7 @@ function questionsOfVersion1(directory: string): Questions {
     "renew --unattended with nothing due": ["renew", "--unattended", ...done, ...json],
     "renew --unattended beside an open run": ["renew", "--unattended", "--root", at("one/cut-off"), ...json],
     "runs follow": ["runs", "follow", ...done],
-    "kubeconfig issue --dry-run": ["kubeconfig", "issue", "oncall", "--dry-run", ...done, ...json],
+    "kubeconfig issue --dry-run": ["kubeconfig", "issue", "oncall", "--dry-run", "--out", "-", ...done],
     "diagnose a log with a cluster file": [
       "diagnose",
       at("one/kubelet.log"),
