@@ -85,7 +85,7 @@ TEXT
 
 # Issues the certificates of all hosts on m1. Each has the names of all members and both usages.
 create_etcd_certificates() {
-  local host kind names=DNS:localhost,DNS:etcd.kube-system.svc.cluster.local,IP:127.0.0.1,IP:::1 ssl=$WORK/m1/$ETCD_SSL
+  local host kind key names=DNS:localhost,DNS:etcd.kube-system.svc.cluster.local,IP:127.0.0.1,IP:::1 ssl=$WORK/m1/$ETCD_SSL
   local new_key=(-newkey rsa:2048)
   ! has_ecdsa_keys || new_key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256)
   for host in $CONTROL; do names+=,DNS:$host,IP:$(host_address "$host"); done
@@ -99,6 +99,8 @@ create_etcd_certificates() {
             authorityKeyIdentifier=keyid,issuer "subjectAltName=$names")
     done
   done
+  # `kubeadm join` of 1.20 rejects an ECDSA key in PKCS #8.
+  ! has_ecdsa_keys || for key in "$ssl"/*-key.pem; do openssl ec -in "$key" -out "$key" 2>/dev/null; done
 }
 
 # Every etcd host gets the files of all hosts.
