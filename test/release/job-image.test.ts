@@ -28,7 +28,9 @@ describe("a real docker", needs("root", "dockerd", "docker", "containerd", "ctr"
     const kube = {
       ...memoryCluster().client,
       get: async () => job,
-      list: async () => ({ items: [{ ...job, spec: { nodeName: "m1" }, status }], resourceVersion: "1" }),
+      async *pages() {
+        yield [{ ...job, spec: { nodeName: "m1" }, status }];
+      },
     };
     const timer = { elapsedMs: () => 0, sleep: (ms: number) => sleep(ms) };
     const lacking = failureOf(() =>
