@@ -1,6 +1,6 @@
 // A rehearsal of three expired control-plane nodes runs on their addresses, and is recovered as they would be.
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { HostsStatus } from "../../src/lab/hosts-status.ts";
 import { en } from "../../src/report/catalog/en.ts";
 import { anyValue, messagePattern } from "../support/catalog-patterns.ts";
@@ -54,6 +54,12 @@ describe.sequential("a running rehearsal", needs("lab-hosts", "openssl"), () => 
     const { code, out, err } = await spawnCli([...words, "--key-algorithm", "ECDSA-P256"]);
     expect({ code, err }).toEqual({ code: 0, err: "" });
     expect(out).toMatch(messagePattern(`[check] ${en.live.events.gate("quorum", anyValue)}`));
-    await expect.poll(async () => (await lab("status")).code, { timeout: 180_000, interval: 700 }).toBe(0);
+    await vi.waitFor(
+      async () => {
+        const status = await lab("status");
+        expect(status.code, status.out).toBe(0);
+      },
+      { timeout: 180_000, interval: 700 },
+    );
   });
 });

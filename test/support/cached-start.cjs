@@ -8,7 +8,8 @@ const { compile, start } = require("./loader.cjs");
 const { longDeadlines } = require("./long-deadlines.cjs");
 const { useStock } = require("./quick-keys.cjs");
 
-blockFixtureHosts();
+// A lab's load balancer connects only to the lab's hosts. In a rehearsal, they have a fixture's addresses in the lab's own network.
+if (process.argv.slice(2, 5).join(" ") !== "lab run balancer") blockFixtureHosts();
 useStock(path.join(__dirname, "../keys"));
 // Shells, daemons and labs start commands with an environment of their own.
 process.env["PERENNIAL_DEADLINES"] ??= longDeadlines;

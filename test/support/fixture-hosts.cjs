@@ -16,9 +16,9 @@ function isOtherMachine(host) {
   const addresses = Object.values(networkInterfaces()).flatMap((all = []) =>
     all.map(({ address }) => address),
   );
-  // A test machine can map a fixture's name to loopback.
+  // A test machine can map a fixture's name to loopback, and a rehearsal's host to the lab's load balancer.
   const hosts = existsSync("/etc/hosts") ? readFileSync("/etc/hosts", "utf8") : "";
-  const names = (hosts.match(/^127\..*/gm) ?? []).flatMap((line) => line.split(/\s+/));
+  const names = (hosts.match(/^(?:127|198\.1[89])\..*/gm) ?? []).flatMap((line) => line.split(/\s+/));
   return ![...addresses, ...names].includes(host);
 }
 
