@@ -9,7 +9,9 @@ server_environment() { [ "$API_KIND" != large ] || echo GOMEMLIMIT=1400MiB; }
 # A site's data is older than the last compaction. Otherwise, each watch that resumes after a member's restart makes another member
 # read all 400 MiB while it blocks writes.
 compact_etcd() {
-  etcd_client --command-timeout=60s compact --physical "$(etcd_client get /none -w fields | awk '/"Revision"/ {print $3}')" >/dev/null
+  local revision
+  revision=$(etcd_client get /none -w fields | awk '/"Revision"/ {print $3}')
+  ETCD_TIMEOUT=70 etcd_client --command-timeout=60s compact --physical "$revision" >/dev/null
 }
 
 # kubeasz always disables anonymous access.
