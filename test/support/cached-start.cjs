@@ -3,13 +3,13 @@
 "use strict";
 const { existsSync, readFileSync, writeFileSync } = require("node:fs");
 const path = require("node:path");
-const { blockFixtureHosts } = require("./fixture-hosts.cjs");
+const { blockFixtureHosts, identifyNetwork } = require("./fixture-hosts.cjs");
 const { compile, start } = require("./loader.cjs");
 const { longDeadlines } = require("./long-deadlines.cjs");
 const { useStock } = require("./quick-keys.cjs");
 
-// A lab's load balancer connects only to the lab's hosts. In a rehearsal, they have a fixture's addresses in the lab's own network.
-if (process.argv.slice(2, 5).join(" ") !== "lab run balancer") blockFixtureHosts();
+// A lab's own network has no route to other machines, and in a rehearsal its hosts have a fixture's addresses.
+if (identifyNetwork() === readFileSync(path.join(__dirname, "network"), "utf8")) blockFixtureHosts();
 useStock(path.join(__dirname, "../keys"));
 // Shells, daemons and labs start commands with an environment of their own.
 process.env["PERENNIAL_DEADLINES"] ??= longDeadlines;

@@ -1,12 +1,13 @@
 // The bundles of the command line that tests run. Each is built on first use, once for all workers, from the current sources.
 import { execFileSync, spawnSync } from "node:child_process";
-import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { buildSync } from "esbuild";
 import { bundleOptions, onlyAscii } from "../../scripts/bundle-options.mjs";
 import type { main } from "../../src/cli/main.ts";
+import { identifyNetwork } from "./fixture-hosts.cjs";
 import { fixture } from "./fixtures.ts";
 
 const wasm = "node-sqlite3-wasm.wasm";
@@ -62,6 +63,7 @@ function buildProgram(directory: string): void {
   copyFileSync(resolve(import.meta.dirname, "../../src/cli/loader.cjs"), join(directory, "loader.cjs"));
   for (const name of ["fixture-hosts.cjs", "long-deadlines.cjs", "quick-keys.cjs", "primes.bin"])
     copyFileSync(join(import.meta.dirname, name), join(directory, name));
+  writeFileSync(join(directory, "network"), identifyNetwork());
   const env = { LANG: "C", PERENNIAL_KEEP_CACHE: "1" };
   const words = ["renew", "apiserver", "--yes", "--root", fixture("kubeadm-ecdsa-expired/m1")];
   execFileSync(process.execPath, [start, ...words], { env, stdio: ["ignore", "ignore", "pipe"] });

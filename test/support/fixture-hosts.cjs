@@ -1,6 +1,6 @@
 // Keeps tests from contacting the hosts that fixtures name. On a developer's network, another machine may have such an address.
 "use strict";
-const { existsSync, readFileSync } = require("node:fs");
+const { existsSync, readFileSync, readlinkSync } = require("node:fs");
 const { Socket } = require("node:net");
 const { networkInterfaces } = require("node:os");
 
@@ -16,9 +16,9 @@ function isOtherMachine(host) {
   const addresses = Object.values(networkInterfaces()).flatMap((all = []) =>
     all.map(({ address }) => address),
   );
-  // A test machine can map a fixture's name to loopback, and a rehearsal's host to the lab's load balancer.
+  // A test machine can map a fixture's name to loopback.
   const hosts = existsSync("/etc/hosts") ? readFileSync("/etc/hosts", "utf8") : "";
-  const names = (hosts.match(/^(?:127|198\.1[89])\..*/gm) ?? []).flatMap((line) => line.split(/\s+/));
+  const names = (hosts.match(/^127\..*/gm) ?? []).flatMap((line) => line.split(/\s+/));
   return ![...addresses, ...names].includes(host);
 }
 
@@ -41,4 +41,9 @@ function blockFixtureHosts() {
   };
 }
 
-module.exports = { blockFixtureHosts };
+/** Identifies the network namespace of this process. The result is empty on a system without namespaces. */
+function identifyNetwork() {
+  return existsSync("/proc/self/ns/net") ? readlinkSync("/proc/self/ns/net") : "";
+}
+
+module.exports = { blockFixtureHosts, identifyNetwork };
