@@ -39,6 +39,7 @@ describe("a rotation of sa", needs("cluster"), () => {
       },
       { timeout: 120_000, interval: 2000 },
     );
+    await cluster.mark();
 
     const { code, err } = await tryPerennial(cluster, "rotate sa --yes");
 
@@ -48,5 +49,10 @@ describe("a rotation of sa", needs("cluster"), () => {
     await perennial(cluster, `${readAdvice(err)} --yes`);
     expect(await acceptsNewToken(cluster, published)).toBe(true);
     expect(await acceptsNewToken(cluster, original)).toBe(false);
+
+    await perennial(cluster, "rotate finish --restart-workloads --yes");
+
+    await cluster.prove({ rolled: ["sa"] });
+    expect(await acceptsNewToken(cluster, published)).toBe(true);
   });
 });
