@@ -7,6 +7,7 @@ import { describe, expect, it } from "vitest";
 import { toolVersion } from "../../src/app/version.ts";
 import type { HistoryPage, PlanView, RunRow } from "../../src/daemon/views/documents.ts";
 import { shellQuote } from "../../src/report/shell.ts";
+import { previousRelease } from "../support/build-release.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { needs, programPath } from "../support/prerequisites.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
@@ -27,7 +28,6 @@ const root = resolve(import.meta.dirname, "../..");
 const namespace = "perennial";
 const password = "correct horse";
 const volume = "/var/lib/perennial-volume";
-const previousRelease = { commit: "47e9bc97", version: "0.2.0" };
 
 async function importImage(cluster: Cluster, host: string, archive: string): Promise<void> {
   copyFileSync(archive, cluster.path(host, "/root/image.tar"));

@@ -1,18 +1,17 @@
 // Perennial is upgraded while a run of an earlier release is open.
 import { describe, expect, it } from "vitest";
-import { buildRelease } from "../support/build-release.ts";
+import { buildRelease, previousRelease } from "../support/build-release.ts";
 import { needs } from "../support/prerequisites.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
 import { expectReplaced, storedFiles } from "./cluster/stored-files.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { perennial, readAdvice, tryPerennial } from "./cluster/workstation.ts";
 
-const previousRelease = "47e9bc97";
 const releaseWithoutCrossSigning = "6ed9d155";
 
 const startNode = (): Promise<Cluster> => startCluster({ masters: 1, workers: 0 });
 
-describe(`a renewal that ${previousRelease} left with a stopped component`, needs("cluster"), () => {
+describe(`a renewal that ${previousRelease.commit} left with a stopped component`, needs("cluster"), () => {
   const getCluster = useCluster(startNode);
 
   it("is resumed, and then rolled back", async () => {
@@ -20,7 +19,7 @@ describe(`a renewal that ${previousRelease} left with a stopped component`, need
     await cluster.mark();
     const before = storedFiles(cluster);
     const killed = await tryPerennial(cluster, "renew --all --accept-outage --yes", {
-      program: buildRelease(previousRelease),
+      program: buildRelease(previousRelease.commit),
       env: { PERENNIAL_FAILPOINT: "run.after-stop" },
     });
     expect(killed.code, killed.err).toBe(-1);

@@ -5,6 +5,9 @@ import { join, resolve } from "node:path";
 
 const root = resolve(import.meta.dirname, "../..");
 
+/** The release from which the tests upgrade. */
+export const previousRelease = { commit: "47e9bc97", version: "0.2.0" };
+
 /** Returns the path of the release's `perennial`. The first call needs the npm registry, and keeps the build in .cache/. */
 export function buildRelease(commit: string): string {
   const directory = join(root, ".cache/releases", commit);
