@@ -50,7 +50,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: perennial
-          image: perennial:1.0.0-rc.1
+          image: perennial:1.0.0
           args:
             - serve
             - /etc/perennial/clusters
