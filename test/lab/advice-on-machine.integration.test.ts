@@ -41,8 +41,8 @@ describe("a machine with systemd", needs("systemd"), () => {
       unit,
       program: "systemctl",
       bootAt: Number(/^btime (\d+)/m.exec(await node.must("cat /proc/stat"))?.[1]) * 1000,
-      async run(program, words) {
-        const { code, out, err } = await node.sh([program, ...words].join(" "));
+      async run(program, words, { timeoutMs }) {
+        const { code, out, err } = await node.sh(["timeout", timeoutMs / 1000, program, ...words].join(" "));
         return { code, stdout: out, stderr: err };
       },
     });
@@ -116,6 +116,22 @@ describe("a machine with systemd", needs("systemd"), () => {
 
     expect((await driver.observe()).instances.map(({ id }) => id === old?.id)).toEqual([false]);
     await node.must("systemctl kill --signal=KILL slow");
+  });
+
+  it("lets the driver wait until systemd has killed a hanging process", async () => {
+    await service(
+      "hanging",
+      "ExecStart=/usr/bin/tail -f /dev/null",
+      "KillSignal=SIGCONT",
+      "TimeoutStopSec=2",
+    );
+    const driver = await openDriver("kube-proxy", "hanging.service");
+    const [old] = (await driver.observe()).instances;
+
+    await driver.revive({ timeoutSeconds: 1 });
+
+    expect((await driver.observe()).instances.map(({ id }) => id === old?.id)).toEqual([false]);
+    await node.must("systemctl kill --signal=KILL hanging");
   });
 
   it("lets the driver query, stop and start a unit, and shows the unit's journal on failure", async () => {

@@ -18,6 +18,8 @@ export interface SystemdOptions {
 }
 
 const queryTimeoutMs = 15_000;
+/** Extra time for a command that stops a unit. By default, systemd kills a hanging process after 90 s (TimeoutStopSec). */
+const stopSeconds = 120;
 
 const properties = ["LoadState", "ActiveState", "MainPID", "ExecMainStartTimestampMonotonic"] as const;
 
@@ -100,7 +102,7 @@ export function createSystemdDriver(options: SystemdOptions): ConsumerDriver {
     run(program, args, { timeoutMs: seconds * 1000 });
 
   async function restart(timeoutSeconds: number, graceSeconds: number | undefined): Promise<CommandResult> {
-    const restarting = act(["restart", unit], timeoutSeconds);
+    const restarting = act(["restart", unit], stopSeconds + timeoutSeconds);
     if (graceSeconds === undefined) return restarting;
     const ended = new AbortController();
     const [result, isKilled] = await Promise.all([
@@ -140,8 +142,7 @@ export function createSystemdDriver(options: SystemdOptions): ConsumerDriver {
       if (instances.length === 0) throw new AppError("process-not-found", { consumer, through });
       signal?.throwIfAborted();
       const ids = instances.map(({ id }) => id);
-      // systemd kills the process after TimeoutStopSec, which can be longer than the grace period.
-      const result = await act(["stop", unit], graceSeconds + 120);
+      const result = await act(["stop", unit], graceSeconds + stopSeconds);
       const after = await observe();
       if (after.instances.length === 0) return ids;
       const reason = result.code === 0 ? makeReason("process-still-running") : reasonOf(result);
@@ -157,7 +158,7 @@ export function createSystemdDriver(options: SystemdOptions): ConsumerDriver {
       await act(["reset-failed", unit], 15);
       signal?.throwIfAborted();
       // If this fails, the restart tries again.
-      if (skipsReadiness) await act(["stop", unit], timeoutSeconds);
+      if (skipsReadiness) await act(["stop", unit], stopSeconds);
       const result = skipsReadiness
         ? await act(["restart", "--no-block", unit], timeoutSeconds)
         : await restart(timeoutSeconds, graceSeconds);

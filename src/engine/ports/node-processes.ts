@@ -42,7 +42,7 @@ export interface StopOptions {
 }
 
 export interface ReviveOptions {
-  /** Timeout for the whole operation. Afterwards nothing is left moved away or half stopped. */
+  /** Timeout for the operation, without the time that systemd needs to stop a unit. Afterwards nothing is left moved away or half stopped. */
   readonly timeoutSeconds: number;
   /** For a systemd unit: runs `systemctl daemon-reload` first. */
   readonly reloadsUnit?: true;
