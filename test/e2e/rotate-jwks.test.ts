@@ -52,6 +52,8 @@ describe("a rotation of sa", needs("cluster"), () => {
 
     await perennial(cluster, "rotate finish --restart-workloads --yes");
 
+    // After four restarts of the only API server, the kubelet's watch of pods backs off twice, for up to a minute each time.
+    await vi.waitFor(() => cluster.prove({ only: "new Deployment" }), { timeout: 150_000 });
     await cluster.prove({ rolled: ["sa"] });
     expect(await acceptsNewToken(cluster, published)).toBe(true);
   });
