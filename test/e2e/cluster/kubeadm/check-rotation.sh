@@ -39,8 +39,11 @@ files_lack_key() {
 
 api_lacks_key() {
   local name text objects
-  objects=$(kube get configmaps,secrets,apiservices,validatingwebhookconfigurations,mutatingwebhookconfigurations -A \
-    -o jsonpath='{range .items[*]}{.kind}/{.metadata.namespace}/{.metadata.name} {.data}{.spec.caBundle} {.webhooks}{"\n"}{end}') || return 1
+  local format='jsonpath={range .items[*]}{.kind}/{.metadata.namespace}/{.metadata.name} {.data}{.spec.caBundle} {.webhooks}{"\n"}{end}'
+  # The Helm releases are the random data with which `fill` makes a cluster large.
+  objects=$(kube get secrets -A --field-selector 'type!=helm.sh/release.v1' -o "$format" &&
+    kube get configmaps,apiservices,validatingwebhookconfigurations,mutatingwebhookconfigurations -A -o "$format") ||
+    fail "cannot list the objects" || return 1
   while read -r name text; do lacks_key "$1" "$name" <<<"$text" || return 1; done < <(grep -E 'BEGIN|LS0t' <<<"$objects")
 }
 
