@@ -175,6 +175,13 @@ const initialObjects: Readonly<Record<string, string>> = {
   }),
 };
 
+/** The fake has no roles, so an authenticated user may do everything. */
+const allowedReview = {
+  apiVersion: "authorization.k8s.io/v1",
+  kind: "SelfSubjectAccessReview",
+  status: { allowed: true },
+};
+
 async function handleRequest(store: EtcdStore, trust: Trust, request: IncomingMessage): Promise<Reply> {
   const { pathname, searchParams } = new URL(request.url ?? "/", "https://localhost");
   try {
@@ -185,6 +192,8 @@ async function handleRequest(store: EtcdStore, trust: Trust, request: IncomingMe
     if (pathname === "/metrics") return { status: 200, body: "" };
     if (request.method === "POST" && pathname === "/apis/authentication.k8s.io/v1/tokenreviews")
       return { status: 201, body: JSON.stringify(reviewToken(await bodyOf(request), trust.tokenKeys)) };
+    if (request.method === "POST" && pathname === "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews")
+      return { status: 201, body: JSON.stringify(allowedReview) };
     if (request.method === "POST" && searchParams.has("dryRun"))
       return { status: 201, body: await bodyOf(request) };
     if (request.method === "PATCH" && pathname === systemNamespace)

@@ -159,6 +159,12 @@ describe.sequential("a single-host control plane", needs("lab"), () => {
     socket: "run/lab-runtime.sock",
   });
 
+  it("grants the administrator's permissions whenever they are reviewed", needs("kubectl"), () => {
+    const review = `echo {} | kubectl --kubeconfig ${root}/etc/kubernetes/admin.conf create -f - --raw /apis/authorization.k8s.io/v1/selfsubjectaccessreviews`;
+    for (const answer of [type(review), type(review)])
+      expect(JSON.parse(answer)).toMatchObject({ status: { allowed: true } });
+  });
+
   it(
     "has a hung etcd reported by verify, whose commands show its log and query the API",
     needs("kubectl"),
