@@ -57,13 +57,12 @@ function findIssued({ code, component, lastAt, params }: Symptom, node: NodeKnow
   if (component !== "kubelet" || (code !== "join-refused" && code !== "request-pending")) return null;
   const names = params.side === "served" ? ["kubelet-server"] : ["kubelet-client", "kubelet.conf"];
   if (fatalFindings(node, names).length > 0) return null;
+  // A kubelet with a valid certificate has joined, regardless of when it logged the line. However, a line that the operator
+  // supplied may come from another node, and a pending request may be for a later rotation.
+  const isPastIfUndated = code === "join-refused" && node.areLogsRead === true;
   const issued = slotsNamed(node, names).find((slot) => {
     const writtenAt = changedAt(slot);
-    // A kubelet with a valid certificate has joined, regardless of when the line was logged. A pending request, however, may be for
-    // a later rotation.
-    return (
-      writtenAt !== null && (lastAt === null ? code === "join-refused" : lastAt <= writtenAt + startupGraceMs)
-    );
+    return writtenAt !== null && (lastAt === null ? isPastIfUndated : lastAt <= writtenAt + startupGraceMs);
   });
   return issued === undefined ? null : renewedSince(issued);
 }

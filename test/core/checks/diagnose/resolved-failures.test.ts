@@ -73,6 +73,15 @@ describe("an Unauthorized from the node's join", () => {
     );
   });
 
+  it("is ruled out without a date only if it comes from the node's own logs", async () => {
+    const logs = { "kubelet/0.log": [refused] };
+    expect(judge(await runningNode(), logs)).toMatchObject(past("renewed-since"));
+    expect(judge(await runningNode({ areLogsRead: false }), logs)).toMatchObject({
+      next: "join",
+      isAlarm: true,
+    });
+  });
+
   it("is not a cause in the log of an API server that was starting at the time", async () => {
     const node = await runningNode({ startedAt: new Map([["kube-apiserver", now - 5 * minute]]) });
     const rejected = '"Unable to authenticate the request" err="invalid bearer token"';
