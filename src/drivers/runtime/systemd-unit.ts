@@ -158,7 +158,7 @@ export function createSystemdDriver(options: SystemdOptions): ConsumerDriver {
       await act(["reset-failed", unit], 15);
       signal?.throwIfAborted();
       // If this fails, the restart tries again.
-      if (skipsReadiness) await act(["stop", unit], stopSeconds);
+      if (skipsReadiness) await act(["stop", unit], stopSeconds + timeoutSeconds);
       const result = skipsReadiness
         ? await act(["restart", "--no-block", unit], timeoutSeconds)
         : await restart(timeoutSeconds, graceSeconds);
