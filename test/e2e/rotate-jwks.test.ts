@@ -52,7 +52,7 @@ describe("a rotation of sa", needs("cluster"), () => {
 
     await perennial(cluster, "rotate finish --restart-workloads --yes");
 
-    // After four restarts of the only API server, the kubelet's watch of pods backs off twice, for up to a minute each time.
+    // After four restarts of the only API server, its clients back off, which can delay the first new pod by over a minute.
     await vi.waitFor(() => cluster.prove({ only: "new Deployment" }), { timeout: 150_000 });
     await cluster.prove({ rolled: ["sa"] });
     expect(await acceptsNewToken(cluster, published)).toBe(true);

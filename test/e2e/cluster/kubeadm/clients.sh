@@ -14,7 +14,7 @@ etcd_endpoints() {
 }
 
 etcd_client() {
-  net timeout "${ETCD_TIMEOUT:-20}" "$WORK/local/bin/etcdctl" --endpoints "$(etcd_endpoints)" --cacert "$(stored m1 etcd/ca.crt)" \
+  net timeout "${LIMIT:-20}" "$WORK/local/bin/etcdctl" --endpoints "$(etcd_endpoints)" --cacert "$(stored m1 etcd/ca.crt)" \
     --cert "$(stored m1 etcd/healthcheck-client.crt)" --key "$(stored m1 etcd/healthcheck-client.key)" "$@"
 }
 

@@ -11,7 +11,7 @@ server_environment() { [ "$API_KIND" != large ] || echo GOMEMLIMIT=1400MiB; }
 compact_etcd() {
   local revision
   revision=$(etcd_client get /none -w fields | awk '/"Revision"/ {print $3}')
-  ETCD_TIMEOUT=70 etcd_client --command-timeout=60s compact --physical "$revision" >/dev/null
+  LIMIT=70 etcd_client --command-timeout=60s compact --physical "$revision" >/dev/null
 }
 
 # kubeasz always disables anonymous access.
