@@ -96,10 +96,12 @@ new_pod_runs() {
 # reaches_service HOST ADDRESS
 reaches_service() { on "$1" timeout 2 openssl s_client -connect "'$(bracket "$2"):443'" | grep -q 'BEGIN CERT' || fail "unreachable from $1"; }
 
+# After a virtual IP has moved, kube-proxy needs 30 s to notice its dead connection, and backs off for up to 60 s before it lists again.
 new_service_works() {
-  local address
+  local address seconds=15
+  ! grep -qsxE 'keepalived|kube-vip' "$WORK/endpoint" || seconds=105
   address=$(kube -n clients expose deployment aggregated --name "$PROBE" --port 443 --target-port 8443 -o jsonpath='{.spec.clusterIP}') &&
-    retry 15 each "$NODES" reaches_service "$address"
+    retry "$seconds" each "$NODES" reaches_service "$address"
 }
 
 # An API server closes these connections once, when it notices its new client certificate.
