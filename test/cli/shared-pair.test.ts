@@ -1,7 +1,7 @@
 // kubeasz installs one etcd certificate and key on all nodes, so another node can replace a damaged certificate.
 import { cpSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { runCli } from "../support/cli.ts";
 import { day, edit, today } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
@@ -11,9 +11,13 @@ import { put } from "../support/unlisted-leaves.ts";
 
 const ssl = "etc/kubernetes/ssl";
 
-/** Returns the JSON output of `check` for two equal control-plane nodes, after `damage` has changed the second. */
-async function checkTwoNodes(within: string, damage: (m1: string, m2: string) => void): Promise<string> {
+/** Returns the JSON output of `check` for equal control-plane nodes, after `damage` has changed them. */
+async function checkNodes(
+  { within, count = 2 }: { readonly within: string; readonly count?: number },
+  damage: (m1: string, m2: string) => void,
+): Promise<string> {
   const [m1, m2, directory] = [freshFolder(), freshFolder(), freshFolder()];
+  const roots = [m1, m2, freshFolder()].slice(0, count);
   const ports = { api: 6443, client: 2379, peer: 2380 };
   await makeUnitsMaster({
     root: m1,
@@ -22,12 +26,9 @@ async function checkTwoNodes(within: string, damage: (m1: string, m2: string) =>
     notAfter: today + 10 * day,
     lifeDays: 365,
   });
-  cpSync(m1, m2, { recursive: true });
+  for (const root of roots.slice(1)) cpSync(m1, root, { recursive: true });
   damage(m1, m2);
-  const nodes = [
-    { name: "m1", root: m1 },
-    { name: "m2", root: m2 },
-  ];
+  const nodes = roots.map((root, index) => ({ name: `m${index + 1}`, root }));
   put(directory, "c.yaml", JSON.stringify({ apiVersion: "perennial/v1", kind: "Cluster", name: "c", nodes }));
   const target = ["-f", join(directory, "c.yaml"), "--state-dir", join(directory, "state")];
   return (await runCli(["check", ...target, "-o", "json", "--within", within])).out;
@@ -37,7 +38,7 @@ it.each([
   ["etcd-key.pem", "repair-files"],
   ["ca-key.pem", "restore-certificates"],
 ])("advises a step for a truncated certificate whose key is that in %s: %s", async (key, code) => {
-  const out = await checkTwoNodes("1d", (m1, m2) => {
+  const out = await checkNodes({ within: "1d" }, (m1, m2) => {
     truncateSync(join(m2, ssl, "etcd.pem"), 300);
     cpSync(join(m1, ssl, key), join(m2, ssl, "etcd-key.pem"));
   });
@@ -47,8 +48,41 @@ it.each([
   expect(out.includes('"move-damaged-aside"')).toBe(code !== "repair-files");
 });
 
+describe("a truncated certificate with its own key, as after a renewal", () => {
+  const [certificate, key] = [`${ssl}/aggregator-proxy.pem`, `${ssl}/aggregator-proxy-key.pem`];
+  const checkAfter = async (change: (m1: string, m2: string) => void): Promise<unknown> => {
+    const out = await checkNodes({ within: "30d", count: 3 }, (m1, m2) => {
+      truncateSync(join(m2, certificate), 300);
+      cpSync(join(m2, ssl, "etcd-key.pem"), join(m2, key));
+      change(m1, m2);
+    });
+    return JSON.parse(out).nextStep;
+  };
+
+  it("is replaced with another node's pair if all other nodes have the same identity", async () => {
+    const command = expect.stringMatching(/aggregator-proxy-key\.pem.*aggregator-proxy\.pem/) as unknown;
+
+    expect(await checkAfter(() => undefined)).toMatchObject({ code: "repair-files", actions: [{ command }] });
+  });
+
+  it("is not replaced if the other nodes' identities differ", async () => {
+    const step = await checkAfter((m1) => {
+      cpSync(join(m1, ssl, "etcd.pem"), join(m1, certificate));
+      cpSync(join(m1, ssl, "etcd-key.pem"), join(m1, key));
+    });
+
+    expect(JSON.stringify(step)).not.toContain("aggregator-proxy-key.pem");
+  });
+
+  it("is not replaced on a node without the CA's key", async () => {
+    const step = await checkAfter((_, m2) => rmSync(join(m2, ssl, "ca-key.pem")));
+
+    expect(JSON.stringify(step)).not.toContain("aggregator-proxy-key.pem");
+  });
+});
+
 it("advises copying a missing CA key before a renewal, because that key also signs tokens", async () => {
-  const out = await checkTwoNodes("30d", (_, m2) => rmSync(join(m2, ssl, "ca-key.pem")));
+  const out = await checkNodes({ within: "30d" }, (_, m2) => rmSync(join(m2, ssl, "ca-key.pem")));
 
   expect(JSON.parse(out).nextStep).toMatchObject({
     code: "repair-files",

@@ -51,12 +51,9 @@ async function killInStage(cluster: Cluster, words: string, stage: RotationStage
   });
 }
 
-/** Omits the directory in which a restart keeps a manifest, because that stays. Its content is not omitted. */
 function listFiles(cluster: Cluster): readonly string[] {
   return Object.entries(storedFiles(cluster)).flatMap(([host, tree]) =>
-    Object.entries(tree).flatMap(([path, entry]) =>
-      path === ".perennial-held" ? [] : `${host} ${path} ${entry}`,
-    ),
+    Object.entries(tree).map(([path, entry]) => `${host} ${path} ${entry}`),
   );
 }
 

@@ -3,9 +3,16 @@ import { expect } from "vitest";
 import { snapshotTree } from "../../support/tree.ts";
 import type { Hosts } from "./hosts.ts";
 
-/** Returns the content and attributes of everything in a directory of every host. */
+/**
+ * Returns the content and attributes of everything in a directory of every host. Omits the directory in which a restart keeps a
+ * manifest, because that stays. Its content is not omitted.
+ */
 export function storedFiles(hosts: Hosts, directory = "/etc/kubernetes") {
-  return Object.fromEntries(hosts.nodes.map((host) => [host, snapshotTree(hosts.path(host, directory))]));
+  const read = (host: string) => {
+    const entries = Object.entries(snapshotTree(hosts.path(host, directory)));
+    return Object.fromEntries(entries.filter(([path]) => path !== ".perennial-held"));
+  };
+  return Object.fromEntries(hosts.nodes.map((host) => [host, read(host)]));
 }
 
 /** Fails the test unless the file has changed on every control-plane node since `storedFiles` returned `before`. */

@@ -1,9 +1,11 @@
 // Relates the etcd certificates that Kubespray and KubeKey store under the same path on several nodes. Pure.
 // Kubespray overwrites a file that differs from the first etcd host's, so a copy that is not renewed later replaces the renewed file.
 import type { Address } from "../../model/address.ts";
+import { distinct } from "../../model/distinct.ts";
 import type { CertificateSlot } from "../../model/pki/inventory.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
+import { subjectAltNames } from "../../pki/extensions.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { isSelfIssued, isSignedBy } from "../../pki/verify.ts";
 import { hasMatchingKey } from "../certificates/issuer-checks.ts";
@@ -43,8 +45,9 @@ export function relateInstallerFiles(facts: Facts): Facts {
 }
 
 /**
- * Returns another node's copy of a lost certificate, with its key. The file's name or the key that the node still has shows
- * whose certificate it is, which the same path alone would not. Of several copies, the one that expires last is returned.
+ * Returns another node's copy of a lost certificate, with its key. The same path alone does not show whose certificate it is: that
+ * takes the file's name, the key that the node still has, or the same identity on all other nodes. Of several copies, the one
+ * that expires last is returned.
  */
 export function findInstallerCopy(facts: Facts, lost: SlotFacts): SlotFacts | undefined {
   const path = certificatePath(lost.slot);
@@ -52,10 +55,22 @@ export function findInstallerCopy(facts: Facts, lost: SlotFacts): SlotFacts | un
   const ca = namedAuthority(facts, lost.slot)?.signing;
   const copies = ca == null ? [] : listIntactPairs(facts, path, [ca]);
   if (owner !== undefined) return owner === lost.slot.node || canSignFor(facts, lost) ? copies[0] : undefined;
-  // kubeasz and guides for cfssl install one pair on all nodes.
-  return copies.find(
+  // kubeasz and guides for cfssl install one pair on all nodes. A renewal gives each node its own key.
+  const withSameKey = copies.find(
     ({ certificate }) => certificate.state === "present" && hasMatchingKey(certificate.value.leaf, lost.key),
   );
+  return withSameKey ?? (shareIdentity(copies) && canSignFor(facts, lost) ? copies[0] : undefined);
+}
+
+/** Checks whether the certificates of several nodes have the same subject and SANs, so that none is specific to its node. */
+function shareIdentity(copies: readonly SlotFacts[]): boolean {
+  const identities = copies.flatMap(({ certificate }) => {
+    if (certificate.state !== "present") return [];
+    const { leaf } = certificate.value;
+    const parts = [leaf.subjectDer, ...subjectAltNames(leaf).map(({ der }) => der)];
+    return Buffer.concat(parts).toString("hex");
+  });
+  return distinct(copies.map(({ slot }) => slot.node)).length > 1 && distinct(identities).length === 1;
 }
 
 /**

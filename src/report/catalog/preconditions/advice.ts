@@ -105,8 +105,9 @@ export const preconditionsAdvice = {
     "api-server-stranded": ({ nodes: [node = ""], process }, tool) => {
       const stop = process === undefined ? null : keepStoppedCommand(process);
       return [
-        onNode(node, stop === null ? note("stop-api-server") : shell("stop-api-server", stop)),
         run("show-file-repair", tool("")),
+        // Last, because a check advises this renewal again if the file is lost.
+        onNode(node, stop === null ? note("stop-api-server") : shell("stop-api-server", stop)),
       ];
     },
     "other-node": () => [note("run-on-its-node")],
