@@ -19,6 +19,14 @@ async function replaceApiServer(cluster: Cluster, host: string, command: string)
     .toMatch(new RegExp(`^api,${host},.*,UP,`, "m"));
 }
 
+/** Ends the host's scheduler, and waits until the kubelet has started the next one. */
+async function replaceScheduler(cluster: Cluster, host: string): Promise<void> {
+  const healthz = "curl -sk https://127.0.0.1:10259/healthz";
+  await expect.poll(() => cluster.exec(host, healthz), patience).toBe("ok");
+  const pid = (await cluster.exec(host, "pid=$(pidof kube-scheduler) && kill $pid && echo $pid")).trim();
+  await expect.poll(() => cluster.exec(host, `! kill -0 ${pid} && ${healthz}`), patience).toBe("ok");
+}
+
 describe("the load test", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
 
@@ -74,6 +82,8 @@ describe("the load test", needs("cluster"), () => {
     // haproxy needs three failed checks, 2 s apart.
     const addDelay = `sed 's/^    - kube-apiserver$/&\\n    - --shutdown-delay-duration=10s/' ${manifest} >manifest && mv manifest ${manifest}`;
     for (const host of cluster.controlPlane) await replaceApiServer(cluster, host, addDelay);
+    // Those outages have raised each scheduler's back-off, which would add to the rotation's for two minutes.
+    await Promise.all(cluster.controlPlane.map((host) => replaceScheduler(cluster, host)));
     const enter = await initOnM1(cluster);
 
     // This restarts the API servers, which would only reload renewed certificates, and leaves etcd's leader in place.
