@@ -220,18 +220,36 @@ describe("static pods that a restarted kubelet starts", () => {
 });
 
 describe("the lease of a leader that was replaced", () => {
-  it("is released once per scheduler and controller-manager, for the node that was restarted", async () => {
-    const released: string[] = [];
-    await run(manyScene({ order: "outage" }), (live) => ({
+  const leaders = masters.flatMap((node) => [`${node} kube-controller-manager`, `${node} kube-scheduler`]);
+
+  function recordReleases(live: LiveNodePorts, released: string[]): LiveNodePorts {
+    return {
       ...live,
       api: {
         ...live.api,
         releaseLease: async ({ node, consumer }) => released.push(`${node} ${consumer}`) > 0,
       },
-    }));
-    expect(released.toSorted()).toEqual(
-      masters.flatMap((node) => [`${node} kube-controller-manager`, `${node} kube-scheduler`]),
+    };
+  }
+
+  it("is released once per scheduler and controller-manager, for the node that was restarted", async () => {
+    const released: string[] = [];
+    await run(manyScene({ order: "outage" }), (live) => recordReleases(live, released));
+    expect(released.toSorted()).toEqual(leaders);
+  });
+
+  it("is released by a rollback too", async () => {
+    const scene = manyScene({ expired: false });
+    await run(scene);
+    const released: string[] = [];
+
+    await scene.many.once(({ ports }) =>
+      rollbackRun({ ...ports, live: (node) => recordReleases(ports.live!(node), released) }, "last", {
+        acceptExpired: false,
+      }),
     );
+
+    expect(released.toSorted()).toEqual(leaders);
   });
 });
 

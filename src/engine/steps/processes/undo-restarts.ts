@@ -27,6 +27,7 @@ import { createBackOffClearer } from "./back-off.ts";
 import { awaitChangedManifest, isManifestChanged, findStartedByKubelet } from "./changed-manifest.ts";
 import { duringShutdown } from "./drain.ts";
 import { remainingEtcdStartMs } from "./etcd-start.ts";
+import { releasePredecessorLease } from "./leader-election.ts";
 import {
   checkProcessHealth,
   checkServedCertificate,
@@ -261,7 +262,7 @@ async function restartProcess(
   const started = findStartedByKubelet(step, instances);
   if (started) {
     await journal.append({ type: "undone", step: step.id, sha256: started.id });
-    return reportProcessState(context, step, "returned");
+    return acknowledgeSuccessor(context, step, started);
   }
   const isUp = instances.some(({ state }) => state === "running");
   // The operator has accepted that this member stays down. The kubelet would stop a static pod without a check too.
@@ -272,7 +273,17 @@ async function restartProcess(
   const successor = await restartAfterRestore(context, live, { step, instances, aroundStop });
   await ports.failpoints.hit("rollback.after-rebounce");
   await journal.append({ type: "undone", step: step.id, sha256: successor?.id ?? noSuccessor });
-  if (successor) reportProcessState(context, step, "returned");
+  if (successor) await acknowledgeSuccessor(context, step, successor);
+}
+
+/** Reports that the process is running again, and lets it become leader without waiting for the old lease to expire. */
+async function acknowledgeSuccessor(
+  context: RunContext,
+  step: RestartStep,
+  successor: ProcessInstance,
+): Promise<void> {
+  reportProcessState(context, step, "returned");
+  if (!failsWithRestoredFiles(context, step)) await releasePredecessorLease(context, step, successor);
 }
 
 interface RestoredProcess {
