@@ -70,10 +70,14 @@ function runScenario({ scenario, platform, tag }, directory) {
   const { lines, failed } = summarize([report], { root, isCi: true, elapsedMs: performance.now() - started });
   if (failed > 0) console.log(lines.join("\n"));
   const tests = report?.testResults.flatMap(({ assertionResults }) => assertionResults) ?? [];
+  // A failure that belongs to no case, such as one in a hook, counts against all that ran.
+  const isFileFailed = failed > 0 && !tests.some((test) => test.status === "failed");
   const cases = Object.fromEntries(
     tests.map(({ fullName, status: result, duration = 0 }) => [
       fullName,
-      result === "passed" || result === "failed" ? toCase(result === "passed", duration) : null,
+      result === "passed" || result === "failed"
+        ? toCase(result === "passed" && !isFileFailed, duration)
+        : null,
     ]),
   );
   return { isPassed: failed === 0 && tests.some((test) => test.status === "passed"), cases };

@@ -50,7 +50,7 @@ export function openCli(
     const selection =
       place === "with a kubeconfig"
         ? ["--kubeconfig", kubeconfig]
-        : ["-f", join(cluster.directory, "cluster.yaml")];
+        : ["-f", join(cluster.directory, "cluster.yaml"), "--state-dir", state];
     return cluster.net([join(cluster.directory, "local/bin/perennial"), ...args.split(" "), ...selection], {
       env: { XDG_STATE_HOME: state, PERENNIAL_FAILPOINT: failpoint },
     });
@@ -74,7 +74,7 @@ export function openCli(
       return { code, inCluster, alarms: findings.filter(({ severity }) => severity !== "info") };
     },
     expectNoKeysInJournals: () => {
-      const directory = place === "with a kubeconfig" ? state : cluster.path("m1", "/var/lib/perennial");
+      const directory = place === "on the node" ? cluster.path("m1", "/var/lib/perennial") : state;
       const files = readdirSync(directory, { recursive: true, encoding: "utf8" }).filter((file) =>
         /(journal\.jsonl|plan\.json)$/.test(file),
       );
