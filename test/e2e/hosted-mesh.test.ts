@@ -8,6 +8,7 @@ import { readCommands } from "../support/guides.ts";
 import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 import { startCluster } from "./cluster/cluster.ts";
+import type { CommandResult } from "./cluster/process.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 import { importImages } from "./hosted-images.ts";
 import {
@@ -26,6 +27,12 @@ import { byDefault } from "./tags.ts";
 const hostPath = (): Json => ({
   hostPath: { path: `/var/lib/mesh-${Date.now()}`, type: "DirectoryOrCreate" },
 });
+
+/** Returns the parameters of the `process-holds-old` findings in the JSON output of `verify`. */
+function listOutdated({ out }: CommandResult): readonly Json[] {
+  const { findings } = JSON.parse(out) as { findings: readonly { code: string; params: Json }[] };
+  return findings.filter(({ code }) => code === "process-holds-old").map(({ params }) => params);
+}
 
 describe("a hosted mesh", { ...needs("cluster"), timeout: 1_200_000 }, () => {
   const getCluster = useCluster(() => startCluster({ masters: 1, workers: 0 }));
@@ -130,17 +137,27 @@ describe("a hosted mesh", { ...needs("cluster"), timeout: 1_200_000 }, () => {
   it("gives advice that works for outdated and hanging processes", async () => {
     const { namespace, shell, signal } = await install(hostPath());
     const verify = () => namespace.perennial("verify -o json");
-    for (const advice of [
-      "hosted served-differs: kubectl, perennial renew",
-      "hosted process-holds-old: perennial renew",
-      "hosted process-holds-old: kubectl",
-    ] as const) {
+    const patience = { interval: 2000, timeout: 180_000 };
+    const renewWithoutRestarts = async (): Promise<void> => {
       // The API keeps times to the second.
       await sleep(2000);
       await namespace.succeed("renew --all --no-probe --yes");
-      await typeAdvice(advice, await verify(), { shell });
-      await expect.poll(verify, { interval: 2000, timeout: 180_000 }).toMatchObject({ code: 0 });
-    }
+    };
+
+    await renewWithoutRestarts();
+    await typeAdvice("hosted served-differs: kubectl, perennial renew", await verify(), { shell });
+    await expect.poll(verify, patience).toMatchObject({ code: 0 });
+
+    await renewWithoutRestarts();
+    await typeAdvice("hosted process-holds-old: kubectl", await verify(), { shell });
+    // A rollout would start a second etcd on the same data, so only `renew` is advised for the API server's pod.
+    await expect
+      .poll(async () => listOutdated(await verify()), patience)
+      .toEqual([
+        expect.objectContaining({ consumer: expect.stringContaining(apiServer), isRolloutUnsafe: true }),
+      ]);
+    await typeAdvice("hosted process-holds-old: perennial renew", await verify(), { shell });
+    await expect.poll(verify, patience).toMatchObject({ code: 0 });
 
     await signal("etcd", "SIGSTOP");
     const hanging = await verify();
