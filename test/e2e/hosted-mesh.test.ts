@@ -150,12 +150,10 @@ describe("a hosted mesh", { ...needs("cluster"), timeout: 1_200_000 }, () => {
 
     await renewWithoutRestarts();
     await typeAdvice("hosted process-holds-old: kubectl", await verify(), { shell });
-    // A rollout would start a second etcd on the same data, so only `renew` is advised for the API server's pod.
+    // A rollout would start a second etcd on the same data, so only `renew` is advised for its pod.
     await expect
       .poll(async () => listOutdated(await verify()), patience)
-      .toEqual([
-        expect.objectContaining({ consumer: expect.stringContaining(apiServer), isRolloutUnsafe: true }),
-      ]);
+      .toEqual([expect.objectContaining({ consumer: "etcd", isRolloutUnsafe: true })]);
     await typeAdvice("hosted process-holds-old: perennial renew", await verify(), { shell });
     await expect.poll(verify, patience).toMatchObject({ code: 0 });
 
