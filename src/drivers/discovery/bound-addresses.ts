@@ -10,6 +10,7 @@ import { type Discovery, flagValue, expandPathTemplate } from "./context.ts";
 import { readCertificateFile } from "./files/find-issuer.ts";
 import type { KubeletSettings } from "./files/kubelet-files.ts";
 import { requestsCertificate } from "./files/kubelet-serving.ts";
+import { discoverConfiguredNodeNames } from "./node-name.ts";
 
 export async function listBoundAddresses(
   discovery: Discovery,
@@ -59,18 +60,19 @@ async function inferForEtcd(discovery: Discovery, etcd: StaticPod): Promise<read
     : [];
 }
 
+/** Ignores a certificate that does not name this node: a copy of another node's file has that node's address. */
 async function readCertified(
-  { view }: Discovery,
+  { view, profile, params }: Discovery,
   component: BoundAddress["component"],
   path: string,
 ): Promise<readonly BoundAddress[]> {
   const [leaf] = await readCertificateFile(view, path);
-  const names = leaf ? attempt(() => subjectAltNames(leaf).map(({ value }) => value)) : [];
-  return bindTo(component, isAppError(names) ? [] : names).map(({ address }) => ({
-    address,
-    component,
-    isInferred: true,
-  }));
+  if (!leaf) return [];
+  const names = attempt(() => subjectAltNames(leaf).map(({ value }) => value.toLowerCase()));
+  if (isAppError(names)) return [];
+  const configured = await discoverConfiguredNodeNames(view, profile, params);
+  if (!configured.some((name) => names.includes(name.toLowerCase()))) return [];
+  return bindTo(component, names).map(({ address }) => ({ address, component, isInferred: true }));
 }
 
 function bindTo(component: BoundAddress["component"], values: readonly string[]): readonly BoundAddress[] {
