@@ -30,6 +30,7 @@ import { makeKarmada } from "../support/karmada.ts";
 import { makeCsr } from "../support/kubelet-csrs.ts";
 import { expired, valid } from "../support/machine-time.ts";
 import { memoryCluster } from "../support/memory-cluster.ts";
+import { needs } from "../support/prerequisites.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { base64, createWebhook, podSpec, signingRequests } from "../support/repair-objects.ts";
 import { https, servingPair } from "../support/tls-server.ts";
@@ -283,6 +284,11 @@ async function refresh(): Promise<Planner> {
 
 const moves = [{ from: "192.0.2.11", to: "192.0.2.111" }];
 export const endpoint = { from: null, to: `${loadBalancer}:6443` };
+
+/** Returns the prerequisites of a test that prepares the operation. */
+export function needsOf(operation: string): ReturnType<typeof needs> {
+  return operation === "csr install" ? needs("openssl") : {};
+}
 
 export const operations: Readonly<Record<string, () => Promise<Planner>>> = {
   "renew admin.conf": onNodes(renew({ names: ["admin.conf"] })),

@@ -7,7 +7,15 @@ import { combinations, hasAllCases } from "../support/cases.ts";
 import { setDeadlines } from "../support/deadlines.ts";
 import { isExhaustive } from "../support/release-tier.ts";
 import { closeServers } from "../support/tls-server.ts";
-import { changeToClosedEndpoint, guards, openNodes, operations, reads, renew } from "./operations.ts";
+import {
+  changeToClosedEndpoint,
+  guards,
+  needsOf,
+  openNodes,
+  operations,
+  reads,
+  renew,
+} from "./operations.ts";
 import { cause, type Fault, faults, formatRead, type Read } from "./reads.ts";
 
 const namesCause = new RegExp(
@@ -50,7 +58,12 @@ beforeEach(() => {
 });
 afterAll(closeServers);
 
-it.each(Object.keys(operations))("%s is never made more disruptive by a failed read", async (operation) => {
+for (const operation of Object.keys(operations))
+  it(`${operation} is never made more disruptive by a failed read`, needsOf(operation), () =>
+    checkFailedReads(operation),
+  );
+
+async function checkFailedReads(operation: string): Promise<void> {
   // Only the requests that are meant to fail reach the etcd driver.
   setDeadlines({ etcdRequest: 20 });
   const plan = await operations[operation]!();
@@ -75,7 +88,7 @@ it.each(Object.keys(operations))("%s is never made more disruptive by a failed r
     if (problems.length > 0) violations.push(`${name} ${fault}: ${problems.join(", ")}`);
   }
   expect(violations, violations.join("\n")).toEqual([]);
-});
+}
 
 it.each(Object.keys(guards))("%s is refused whichever read fails", async (guard) => {
   setDeadlines({ etcdRequest: 20 });

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { afterAll, afterEach, expect, it } from "vitest";
 import { planKubeletServingFor } from "../../src/app/operations/reconfigure/plan.ts";
 import { closeServers } from "../support/tls-server.ts";
-import { ask, openNodes, operations, reads, renew } from "./operations.ts";
+import { ask, needsOf, openNodes, operations, reads, renew } from "./operations.ts";
 import { formatRead } from "./reads.ts";
 
 afterEach(() => void (reads.select = () => null));
@@ -14,7 +14,7 @@ function deny(path: string): void {
   reads.select = (read) => (formatRead(read) === `m1 file ${path}` ? "denied" : null);
 }
 
-it.each([
+for (const [operation, path] of [
   ["renew on one node", "/etc/kubernetes/manifests/etcd.yaml"],
   ["renew with a stopped member", "/etc/kubernetes/manifests/etcd.yaml"],
   ["renew --ca", "/etc/kubernetes/manifests/kube-apiserver.yaml"],
@@ -24,13 +24,14 @@ it.each([
   ["change-address", "/var/lib/kubelet/kubeadm-flags.env"],
   ["CSRs for an external CA", "/etc/kubernetes/pki/front-proxy-ca.crt"],
   ["csr install", "/etc/kubernetes/pki/front-proxy-ca.crt"],
-])("%s is refused if %s cannot be read", async (operation, path) => {
-  const plan = await operations[operation]!();
-  deny(path);
-  await expect(plan()).rejects.toMatchObject({
-    params: { refusals: { 0: { code: "not-observed", slots: [`m1:${path}`] } } },
+] as const)
+  it(`${operation} is refused if ${path} cannot be read`, needsOf(operation), async () => {
+    const plan = await operations[operation]!();
+    deny(path);
+    await expect(plan()).rejects.toMatchObject({
+      params: { refusals: { 0: { code: "not-observed", slots: [`m1:${path}`] } } },
+    });
   });
-});
 
 it("refuses to migrate a kubelet whose drop-in cannot be read", async () => {
   const target = await openNodes({ worker: "listed" });
