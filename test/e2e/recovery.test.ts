@@ -50,6 +50,10 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     const steps = await followAdvice(cluster, "m1", { enter, first });
 
     expect(steps.length, transcript(steps)).toBeLessThanOrEqual(3);
+    // If m3 signed its token, kube-proxy reads the new one within a minute, and backs off for up to another.
+    await expect
+      .poll(() => cluster.exec("m3", "ss -Hltn sport = :10256"), { interval: 1000, timeout: 120_000 })
+      .not.toBe("");
     await cluster.prove();
   });
 
