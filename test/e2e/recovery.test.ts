@@ -52,8 +52,8 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     expect(steps.length, transcript(steps)).toBeLessThanOrEqual(3);
     // If m3 signed its token, kube-proxy reads the new one within a minute, and backs off for up to another.
     await expect
-      .poll(() => cluster.exec("m3", "ss -Hltn sport = :10256"), { interval: 1000, timeout: 120_000 })
-      .not.toBe("");
+      .poll(() => cluster.prove({ only: "programs a new Service" }), { timeout: 120_000 })
+      .toBeUndefined();
     await cluster.prove();
   });
 
