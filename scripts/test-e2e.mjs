@@ -7,7 +7,14 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { fetchCondaPackage } from "./conda.mjs";
 import { freshMachine, platforms } from "./e2e/matrix.mjs";
-import { findTestedCommit, mergeResults, readResults, writeResults } from "./e2e/results.mjs";
+import {
+  findTestedCommit,
+  mergeResults,
+  readResults,
+  toCase,
+  toCases,
+  writeResults,
+} from "./e2e/results.mjs";
 import { selectRuns, usage } from "./e2e/selection.mjs";
 import { installPrograms } from "./install-programs.mjs";
 import { kubernetesVersion } from "./programs.mjs";
@@ -17,7 +24,7 @@ import { summarize } from "./test-summary.mjs";
 
 /**
  * @typedef {import("./e2e/matrix.mjs").Run} Run
- * @typedef {Readonly<Record<string, Omit<import("./e2e/results.mjs").CaseResult, "commit"> | null>>} Cases
+ * @typedef {import("./e2e/results.mjs").Cases} Cases
  * @typedef {{ readonly isPassed: boolean, readonly cases: Cases }} Outcome
  */
 
@@ -70,16 +77,7 @@ function runScenario({ scenario, platform, tag }, directory) {
   const { lines, failed } = summarize([report], { root, isCi: true, elapsedMs: performance.now() - started });
   if (failed > 0) console.log(lines.join("\n"));
   const tests = report?.testResults.flatMap(({ assertionResults }) => assertionResults) ?? [];
-  // A failure that belongs to no case, such as one in a hook, counts against all that ran.
-  const isFileFailed = failed > 0 && !tests.some((test) => test.status === "failed");
-  const cases = Object.fromEntries(
-    tests.map(({ fullName, status: result, duration = 0 }) => [
-      fullName,
-      result === "passed" || result === "failed"
-        ? toCase(result === "passed" && !isFileFailed, duration)
-        : null,
-    ]),
-  );
+  const cases = toCases(tests, failed > 0);
   return { isPassed: failed === 0 && tests.some((test) => test.status === "passed"), cases };
 }
 
@@ -88,14 +86,6 @@ function runOnFreshMachine() {
   const started = performance.now();
   const isPassed = runNode(["scripts/fresh-machine.mjs"], process.env) === 0;
   return { isPassed, cases: { "npm test": toCase(isPassed, performance.now() - started) } };
-}
-
-/**
- * @param {boolean} isPassed
- * @param {number} ms
- */
-function toCase(isPassed, ms) {
-  return /** @type {const} */ ({ status: isPassed ? "passed" : "failed", seconds: Math.round(ms / 1000) });
 }
 
 /**

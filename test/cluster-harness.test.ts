@@ -4,7 +4,7 @@ import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { freshMachine, scenarioNames } from "../scripts/e2e/matrix.mjs";
-import { type CaseResult, findTestedCommit, mergeResults } from "../scripts/e2e/results.mjs";
+import { type CaseResult, findTestedCommit, mergeResults, toCases } from "../scripts/e2e/results.mjs";
 import { selectRuns } from "../scripts/e2e/selection.mjs";
 import { describeCases } from "../scripts/reference/compatibility-blocks.ts";
 import { recoveryTimes, type Sample } from "./e2e/cluster/timeline.ts";
@@ -105,6 +105,15 @@ describe("the recorded results", () => {
     expect(findTestedCommit(cwd)).toBe(git("rev-parse", "--short=8", "HEAD~").trim());
     writeFileSync(join(cwd, "main.ts"), "changed");
     expect(findTestedCommit(cwd)).toBeNull();
+  });
+
+  it.each([
+    ["no failure", ["passed", "skipped"], false, ["passed", null]],
+    ["a failed case", ["passed", "failed"], true, ["passed", "failed"]],
+    ["a failed hook", ["passed", "skipped"], true, ["failed", null]],
+  ])("record each case of a file with %s", (_, statuses, hasFailure, expected) => {
+    const tests = statuses.map((status, index) => ({ fullName: `case ${index}`, status }));
+    expect(Object.values(toCases(tests, hasFailure)).map((one) => one?.status ?? null)).toEqual(expected);
   });
 
   it("do not hide a failure behind repetitions on the same commit", () => {

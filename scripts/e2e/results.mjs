@@ -11,6 +11,7 @@ import { join } from "node:path";
  * @property {number} seconds
  *
  * @typedef {Readonly<Record<string, CaseResult | null>>} CaseResults By the case's name; null if it has never run.
+ * @typedef {Readonly<Record<string, Omit<CaseResult, "commit"> | null>>} Cases The outcome of one run, before it is recorded.
  * @typedef {Readonly<Record<string, CaseResults | undefined>>} Results By `SCENARIO PLATFORM`.
  */
 
@@ -43,6 +44,32 @@ export function readResults(root) {
 export function writeResults(root, results) {
   const sorted = Object.entries(results).toSorted(([a], [b]) => a.localeCompare(b, "en"));
   writeFileSync(join(root, resultsFile), `${JSON.stringify(Object.fromEntries(sorted), null, 2)}\n`);
+}
+
+/**
+ * Converts the tests of one file. A failure that belongs to no case, such as one in a hook, counts against all that ran.
+ * @param {readonly import("../test-summary.mjs").TestResult[]} tests
+ * @param {boolean} hasFailure Whether anything in the file has failed.
+ * @returns {Cases}
+ */
+export function toCases(tests, hasFailure) {
+  const isFileFailed = hasFailure && !tests.some(({ status }) => status === "failed");
+  return Object.fromEntries(
+    tests.map(({ fullName, status, duration = 0 }) => [
+      fullName,
+      status === "passed" || status === "failed"
+        ? toCase(status === "passed" && !isFileFailed, duration)
+        : null,
+    ]),
+  );
+}
+
+/**
+ * @param {boolean} isPassed
+ * @param {number} ms
+ */
+export function toCase(isPassed, ms) {
+  return /** @type {const} */ ({ status: isPassed ? "passed" : "failed", seconds: Math.round(ms / 1000) });
 }
 
 /**
