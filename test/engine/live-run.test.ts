@@ -273,6 +273,12 @@ describe("leader election after a run", () => {
     expect(journalOf(scene).at(-2)).toBe("proof m1/prove-live");
   });
 
+  it("is awaited for a scheduler that backs off for a minute before it waits for the old lease", async () => {
+    const scene = liveScene();
+    scene.live.leadsAfterMs = 80_000;
+    expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
+  });
+
   it("leaves the run open and resumable if no leader appears, and names the component", async () => {
     const scene = liveScene();
     scene.live.leadsAfterMs = 3_600_000;
@@ -281,7 +287,7 @@ describe("leader election after a run", () => {
       outcome: "interrupted",
       error: { code: "live-proof-failed", params: { where: "kube-scheduler" } },
     });
-    expect(scene.live.elapsedMs - before).toBeLessThan(120_000);
+    expect(scene.live.elapsedMs - before).toBeLessThan(150_000);
     scene.live.leadsAfterMs = 0;
     expect(await resumeRun(scene.world.spawn().ports, undefined)).toMatchObject({ outcome: "succeeded" });
   });

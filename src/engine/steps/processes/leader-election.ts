@@ -16,8 +16,11 @@ import { adminAccessFor, asAdmin } from "./admin-api.ts";
 const retryMs = 500;
 /** Short, because an old cluster stores the lock in an Endpoints object, which is not watched. */
 const watchMs = 3000;
-/** Added to two lease durations, because an API server that has just started is slow too. */
-const marginMs = 30_000;
+/**
+ * Added to two lease durations: 30 s for an API server that has just started, and 60 s for a scheduler that kept running without it.
+ * A scheduler fills its caches before it asks for the lease, and client-go's reflectors back off for up to 60 s.
+ */
+const marginMs = 90_000;
 
 /**
  * Waits until each leader-elected component that this run restarts has a leader. Does nothing without API access.
