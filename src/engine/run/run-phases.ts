@@ -6,6 +6,7 @@ import { loadStepHandler } from "../steps/handlers.ts";
 import { noteHeartbeats } from "../steps/processes/ready.ts";
 import type { DriveMode, StepHandler } from "../steps/step-handler.ts";
 import { prepareDeferred, verifyStaged } from "./deferred.ts";
+import { withEarlyWorkers } from "./early-workers.ts";
 import { runOverlapped } from "./overlap.ts";
 import { groupSteps, isByNode, type StepGroup, isSequence, runsOfKind, stepsOf } from "./phases.ts";
 import { checkWorkers, roll, runWorkerBatch } from "./roll.ts";
@@ -21,10 +22,21 @@ export async function runPhases(context: RunContext, mode: DriveMode): Promise<v
     for (const phase of deferred) await runGroups(own, phase, "apply");
   };
   const done = mode === "apply" ? await prepareDuringSnapshot(context) : 0;
-  for (const phase of context.plan.phases.slice(done)) {
-    if (phase === deferred[0]) await prepareDeferred(context, prepare);
-    else if (!deferred.includes(phase)) await doPhase(context, phase, mode);
-  }
+  const runInOrder = async (phases: readonly Phase[]): Promise<void> => {
+    for (const phase of phases) {
+      if (phase === deferred[0]) await prepareDeferred(context, prepare);
+      else if (!deferred.includes(phase)) await doPhase(context, phase, mode);
+    }
+  };
+  const { phases, nodes } = context.plan;
+  const start = phases.findIndex(({ id }) => id === "restart" || id === "gate");
+  const workers = phases.findIndex(({ id }) => id === "workers");
+  if (nodes?.earlyWorkers === undefined || start < 0 || start > workers)
+    return runInOrder(phases.slice(done));
+  await runInOrder(phases.slice(done, start));
+  if (!currentRunView(context).allStaged) await seal(context);
+  await withEarlyWorkers(context, mode, () => runInOrder(phases.slice(start, workers)));
+  await runInOrder(phases.slice(workers));
 }
 
 /** In an outage, backs up, issues and stages files while etcd's data is saved. Returns the number of phases that it has run. */

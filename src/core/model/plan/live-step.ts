@@ -162,6 +162,8 @@ export interface PlanCluster {
   readonly acceptOutage: boolean;
   /** Set if there are workers: how many are renewed in parallel, and how many may fail before the rest are skipped. */
   readonly workers?: { readonly batch: number; readonly tolerated: number };
+  /** The workers whose kubelets are repaired while the control plane starts, because their pods could be evicted otherwise. */
+  readonly earlyWorkers?: readonly NodeName[];
   /** Set if a rolling run may restart one of several API servers, or the holder of their virtual IP. */
   readonly routing?: ApiRouting;
 }

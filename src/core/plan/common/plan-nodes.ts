@@ -25,6 +25,7 @@ import {
   snapshotNode,
 } from "./arrange.ts";
 import { buildPhase } from "./build-phase.ts";
+import { planEarlyWorkers } from "./early-workers.ts";
 import { type LiveSteps, liveSteps, noLiveSteps } from "./live-steps.ts";
 import { findWrittenCopies } from "./mounted-copies.ts";
 import { budgetNotices, refuseWithoutKubelet, startNotices, startRefusals } from "./not-startable.ts";
@@ -79,7 +80,12 @@ export function planNodePhases(facts: Facts, input: NodesPlanInput): NodesPlan {
   const known = findReadinessApis(facts, part.live, input.changed);
   const arranged = arrange({ facts, files, live, cluster: order, part, apis: known.apis });
   const phases = isPossible ? withPendingKeyRemoval(facts, arranged, { installs, part }) : [];
-  const cluster = { ...order, ...planWorkerBatches(part, phases), ...planRouting(part, phases) };
+  const cluster = {
+    ...order,
+    ...planWorkerBatches(part, phases),
+    ...(input.forced === undefined && planEarlyWorkers(facts, part.live, { order: order.order, phases })),
+    ...planRouting(part, phases),
+  };
   return {
     cluster: part.isSingleNode ? null : cluster,
     phases,
