@@ -33,6 +33,7 @@ describe("an unattended renewal", () => {
     [["outage-order", "clock-ahead"], "clock"],
     [["members-together"], "other-nodes"],
     [["reconstructed"], "inferred-names"],
+    [["manifest-returned"], "manifest"],
     [["authority-due", "api-interrupted"], null],
   ] as const)("with the notices %j has the risk %s", (codes, risk) => {
     expect(findUnattendedRisk(codes.map((code) => ({ code })))).toBe(risk);

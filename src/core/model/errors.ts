@@ -211,7 +211,9 @@ export interface ErrorParams {
   /** The certificate in a Secret that the operator named cannot be reissued. */
   "reissue-refused": ReissueRefusal;
   /** `renew --unattended` has made a plan that an operator has to review. */
-  "unattended-refused": { readonly why: "clock" | "outage" | "ca" | "inferred-names" | "other-nodes" };
+  "unattended-refused": {
+    readonly why: "clock" | "outage" | "ca" | "inferred-names" | "manifest" | "other-nodes";
+  };
   /** The check at time `at` was outside the maintenance window. Timestamps are ms since the epoch. */
   "outside-window": {
     readonly fromAt: number;
@@ -260,6 +262,8 @@ export interface ErrorParams {
     readonly stage: "return" | "health" | "served";
     readonly where: string;
     readonly reason: Reason;
+    /** The duplicate manifests that the plan found on the node of a static pod. */
+    readonly manifestCopies?: readonly string[];
   };
   /** etcd is not healthy enough for `step`, which is an etcd health check or the restart of a member. */
   "gate-refused": {

@@ -400,7 +400,9 @@ async function absentManifests(
   const { consumers } = discovery.profile;
   const isWhole =
     size === consumers.length ||
-    (size === 0 && consumers.every(({ movedManifest }) => movedManifest === undefined));
+    (size === 0 &&
+      consumers.every(({ movedManifest }) => movedManifest === undefined) &&
+      (await isWorkerByFiles(discovery)));
   return isWhole
     ? []
     : (await import("./processes/missing-manifests.ts")).missingManifests(discovery, processes);

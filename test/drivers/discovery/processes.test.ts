@@ -323,6 +323,52 @@ describe("additional static pods", () => {
   });
 });
 
+describe("a control-plane node without any manifest", () => {
+  const components = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
+  const missingIn = async (root: string): Promise<readonly unknown[]> =>
+    (await checked(root)).findings.flatMap((one) =>
+      one.code === "manifest-missing" ? [[one.params.component, one.params.found]] : [],
+    );
+
+  async function moved(directory: string, etcdData: string | null): Promise<string> {
+    const root = await controlPlane();
+    const manifests = join(root, "etc/kubernetes/manifests");
+    if (etcdData !== null) {
+      mkdirSync(join(root, etcdData, "member"), { recursive: true });
+      const etcd = readFileSync(join(manifests, "etcd.yaml"), "utf8");
+      put(root, "etc/kubernetes/manifests/etcd.yaml", etcd.replaceAll("/var/lib/etcd", etcdData));
+    }
+    mkdirSync(join(root, "root"), { recursive: true });
+    renameSync(manifests, join(root, directory));
+    mkdirSync(manifests);
+    return root;
+  }
+
+  it.each([
+    ["/root/manifests-tmp", "/var/lib/etcd"],
+    ["/etc/kubernetes/manifests.bak", "/data/etcd"],
+  ])("has all of them reported in %s, with etcd's data in %s", async (directory, etcdData) => {
+    expect(await missingIn(await moved(directory, etcdData))).toEqual(
+      components.map((name) => [name, `${directory}/${name}.yaml`]),
+    );
+  });
+
+  it("does not need etcd's manifest if it has no member's data", async () => {
+    expect(await missingIn(await moved("/root/m", null))).toEqual(
+      components.slice(1).map((name) => [name, `/root/m/${name}.yaml`]),
+    );
+  });
+
+  it.each([
+    ["is reported if they were deleted and etcd has run", "/var/lib/etcd", [["kube-apiserver", null]]],
+    ["is not reported if nothing shows that it has run", null, []],
+  ])("%s", async (_, etcdData, expected) => {
+    const root = await moved("/root/m", etcdData);
+    rmSync(join(root, "root/m"), { recursive: true });
+    expect(await missingIn(root)).toEqual(expected);
+  });
+});
+
 describe("the kubelet", () => {
   it("uses the serving certificate from a --config-dir file, unless flags override it", async () => {
     const root = await controlPlane();

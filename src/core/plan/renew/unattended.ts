@@ -13,6 +13,7 @@ const risks: readonly (readonly [Notice["code"], Risk])[] = [
   ["authority-restored", "ca"],
   ["authority-made-anew", "ca"],
   ["reconstructed", "inferred-names"],
+  ["manifest-returned", "manifest"],
 ];
 
 /** Returns why an operator has to review a plan with these notices, or null. `--yes` accepts all of these risks. */

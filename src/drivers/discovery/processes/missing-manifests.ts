@@ -1,7 +1,7 @@
 // Detects required static pods whose manifest is missing, and searches other directories for the manifest, which has most likely
 // been moved.
 import { posix } from "node:path";
-import { parseManifest } from "../../../core/formats/manifest.ts";
+import { parseManifest, resolveHostPath } from "../../../core/formats/manifest.ts";
 import type { ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
 import { attempt, isAppError } from "../../../core/model/errors.ts";
 import type { MissingManifest } from "../../../core/model/pki/inventory.ts";
@@ -11,12 +11,15 @@ import { sansFromUrl } from "../files/expected-names.ts";
 import { listDirectoryOrEmpty } from "../files/list-directory-or-empty.ts";
 import { isComponentPod } from "./static-pods.ts";
 
-/** For each control-plane component, returns the manifest of another component that shows that this node needs it. */
+/**
+ * For each control-plane component, returns the manifest of another component that shows that this node needs it. The API server
+ * comes first, because its moved manifest is the evidence for the others.
+ */
 const dependents: Readonly<
-  Record<string, (discovery: Discovery, component: string) => Promise<string | null>>
+  Record<string, (discovery: Discovery, component: string, manifest: string) => Promise<string | null>>
 > = {
-  etcd: findEtcdDependent,
   "kube-apiserver": findApiServerDependent,
+  etcd: findEtcdDependent,
   "kube-controller-manager": findControllerDependent,
   "kube-scheduler": findControllerDependent,
 };
@@ -40,13 +43,16 @@ export async function missingManifests(
       movedManifest === undefined
         ? null
         : await manifestAt(discovery.view, expandPathTemplate(discovery, movedManifest));
-    const neededBy = left === null ? await findDependent(discovery, component) : discovery.profile.title;
+    const neededBy =
+      left === null
+        ? await findDependent(await withRestoredManifests(discovery, missing), component, manifest)
+        : discovery.profile.title;
     if (neededBy === null) continue;
     const found = left ?? (await searchForManifest(discovery, component, manifest));
     if (running.length > 0 && !(await isStillRunning(discovery.view, found))) continue;
     missing.push({ component, manifest, neededBy, found: found?.manifest ?? null });
   }
-  return missing;
+  return missing.toSorted((a, b) => a.component.localeCompare(b.component));
 }
 
 /**
@@ -81,24 +87,54 @@ export async function withRestoredManifests<T extends Pick<Discovery, "view" | "
 export const etcdData = "/var/lib/etcd/member";
 
 /** Returns the API server's manifest if it points to an etcd on this node and a member's data exists here. Otherwise null. */
-async function findEtcdDependent({ pods, view }: Discovery): Promise<string | null> {
+async function findEtcdDependent(
+  discovery: Discovery,
+  component: string,
+  manifest: string,
+): Promise<string | null> {
+  const { pods, view } = discovery;
   const apiserver = pods.get("kube-apiserver");
   if (apiserver === undefined) return null;
   const own = new Set(["127.0.0.1", "localhost", "::1", flagValue(apiserver.pod, "advertise-address")]);
   const servers = (flagValue(apiserver.pod, "etcd-servers") ?? "").split(",");
-  const isHere = servers.some((url) => sansFromUrl(url, "").some(({ value }) => own.has(value)));
-  const data = await view.list(etcdData);
-  return isHere && data !== null ? apiserver.manifest : null;
+  if (!servers.some((url) => sansFromUrl(url, "").some(({ value }) => own.has(value)))) return null;
+  if ((await view.list(etcdData)) !== null) return apiserver.manifest;
+  const moved = await searchForManifest(discovery, component, manifest);
+  const directory = moved && flagValue(moved.pod, "data-dir");
+  if (!moved || !directory) return null;
+  const data = await view.list(posix.join(resolveHostPath(moved.pod, directory), "member"));
+  return data === null ? null : apiserver.manifest;
 }
 
-/** Returns the controller manager's or scheduler's manifest if the API server's certificate also exists here. Otherwise null. */
-async function findApiServerDependent(discovery: Discovery): Promise<string | null> {
-  const others = ["kube-controller-manager", "kube-scheduler"].flatMap(
-    (name) => discovery.pods.get(name)?.manifest ?? [],
-  );
-  const [first] = others;
-  const certificate = await discovery.view.read(expandPathTemplate(discovery, "{pkiDir}/apiserver.crt"));
-  return first === undefined || certificate.state === "absent" ? null : first;
+/**
+ * Returns the controller manager's or scheduler's manifest if the API server's certificate also exists here. If those manifests
+ * are gone too, returns the profile's title for a node that has run a control plane. Otherwise null.
+ */
+async function findApiServerDependent(
+  discovery: Discovery,
+  component: string,
+  manifest: string,
+): Promise<string | null> {
+  const { profile, pods, view } = discovery;
+  const certificate = await view.read(expandPathTemplate(discovery, "{pkiDir}/apiserver.crt"));
+  if (certificate.state === "absent") return null;
+  const [first] = controllers.flatMap((name) => pods.get(name)?.manifest ?? []);
+  if (first !== undefined) return first;
+  const logins = await Promise.all(controllers.map((name) => hasKubeconfig(discovery, name)));
+  if (profile.processes === "units" || !logins.includes(true)) return null;
+  // Certificates and kubeconfigs alone may be a backup, or a node that has not been initialized yet.
+  const hasRun =
+    (await view.list(etcdData)) !== null ||
+    (await searchForManifest(discovery, component, manifest)) !== null;
+  return hasRun ? profile.title : null;
+}
+
+const controllers = ["kube-controller-manager", "kube-scheduler"];
+
+async function hasKubeconfig(discovery: Discovery, component: string): Promise<boolean> {
+  const kubeconfig = discovery.profile.kubeconfigs.find(({ flags }) => flags?.of === component);
+  if (kubeconfig === undefined) return false;
+  return (await discovery.view.read(expandPathTemplate(discovery, kubeconfig.path))).state !== "absent";
 }
 
 /**
@@ -106,12 +142,9 @@ async function findApiServerDependent(discovery: Discovery): Promise<string | nu
  * here. Otherwise null.
  */
 async function findControllerDependent(discovery: Discovery, component: string): Promise<string | null> {
-  const { profile, pods, view } = discovery;
-  const apiServer = pods.get("kube-apiserver");
-  const kubeconfig = profile.kubeconfigs.find(({ flags }) => flags?.of === component);
-  if (apiServer === undefined || apiServer.unit !== undefined || kubeconfig === undefined) return null;
-  const { state } = await view.read(expandPathTemplate(discovery, kubeconfig.path));
-  return state === "absent" ? null : apiServer.manifest;
+  const apiServer = discovery.pods.get("kube-apiserver");
+  if (apiServer === undefined || apiServer.unit !== undefined) return null;
+  return (await hasKubeconfig(discovery, component)) ? apiServer.manifest : null;
 }
 
 /** The directories in which operators or an interrupted restart may leave a manifest. Their subdirectories are searched too. */
@@ -142,7 +175,7 @@ async function searchForManifest(
   const listed = await Promise.all(tops.map(async (top) => listDirectoryOrEmpty(view, top)));
   const below = tops.flatMap((top, index) =>
     (listed[index] ?? [])
-      .filter((name) => !/\.\w+$/.test(name) || name.startsWith("."))
+      .filter((name) => !/\.\w+$/.test(name) || name.startsWith(".") || name.startsWith(posix.basename(own)))
       .map((name) => `${top}/${name}`),
   );
   const directories = [...new Set([...tops, ...below])].slice(0, maxDirectories);

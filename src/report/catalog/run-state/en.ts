@@ -142,6 +142,7 @@ export const runStateWords = {
             outage: "etcd has no quorum or would lose it",
             ca: "the plan changes a CA",
             "inferred-names": "the plan recreates a certificate with inferred names",
+            manifest: "the plan starts a static pod whose manifest was moved away, possibly on purpose",
             "other-nodes": "the cluster may have other nodes, and no cluster file was given",
           }[p.why]
         }`,

@@ -132,6 +132,7 @@ export const runStateWords: Translation<typeof englishWords> = {
             outage: "etcd 没有或将失去法定人数",
             ca: "计划会更改 CA",
             "inferred-names": "计划会用推断的名称重建证书",
+            manifest: "计划会启动一个清单已被移走（可能是有意为之）的静态 Pod",
             "other-nodes": "集群可能还有其他节点，但未指定集群文件",
           }[p.why]
         }`,
