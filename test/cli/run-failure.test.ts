@@ -2,6 +2,8 @@
 import { expect, it } from "vitest";
 import { reportFailure } from "../../src/cli/operation/run-failure.ts";
 import { AppError } from "../../src/core/model/errors.ts";
+import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
+import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
 import { manyScene } from "../support/multi-node-plans.ts";
 
@@ -19,4 +21,20 @@ it("advises no new plan while a run whose sources have changed is open", async (
   const lines: string[] = [];
   reportFailure(result, { plan, targetArgs: [], io: { lang: "en", err: (line) => void lines.push(line) } });
   expect(lines.join("").match(/perennial \w+/g)).toEqual(["perennial rollback", "perennial resume"]);
+});
+
+it("ends with a rollback, which works, if etcd has a member that the plan lacks", async () => {
+  const { many, before, plan: whole } = manyScene({ expired: false });
+  const lacking = { ...whole, nodes: { ...whole.nodes!, members: whole.nodes!.members.slice(0, 2) } };
+  const plan = { ...lacking, digest: digestOfPlan(lacking) };
+  const result = await many.once(({ ports }) => runPlan(ports, plan));
+  expect(result).toMatchObject({ outcome: "interrupted", error: { code: "gate-refused" } });
+
+  const lines: string[] = [];
+  reportFailure(result, { plan, targetArgs: [], io: { lang: "en", err: (line) => void lines.push(line) } });
+  expect(lines.at(-1)).toMatch(/: perennial rollback last\n$/);
+  expect(await many.once(({ ports }) => rollbackRun(ports, "last", {}))).toMatchObject({
+    outcome: "rolled-back",
+  });
+  expect(many.trees()).toEqual(before);
 });

@@ -89,4 +89,29 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
       await cluster.prove();
     },
   );
+
+  it("expired and rebooted, with manifests moved away and an API server that fails: the worker is not left to be evicted", async () => {
+    const cluster = await getCluster();
+    const manifests = "/etc/kubernetes/manifests";
+    await cluster.expire("-reboot");
+    // The controller manager of m1 now starts as soon as the API does.
+    await cluster.exec("m1", "kubeadm certs renew all && systemctl restart kubelet");
+    await cluster.exec("m2", `mkdir /root/moved && mv ${manifests}/*.yaml /root/moved/`);
+    await cluster.exec(
+      "m3",
+      `cd ${manifests} && sed 's#--etcd-servers=.*#--etcd-servers=https://127.0.0.1:1#' kube-apiserver.yaml >../copy && mv ../copy kube-apiserver.yaml.bak`,
+    );
+    const enter = enterNewDirectory();
+    await cluster.exec("m1", `${enter} && perennial init`);
+
+    const failed = await cluster.ssh("m1", `${enter} && perennial renew -f cluster.yaml --yes`);
+
+    expect(failed.err).toMatch(/error: kube-apiserver on m3 /);
+    const ready = `kubectl get nodes m2 w1 -o 'jsonpath={.items[*].status.conditions[?(@.type=="Ready")].status}'`;
+    expect(await cluster.exec("m1", ready)).toBe("True True");
+    const [, move = "false"] = /^hint: on m3: .*?: (mkdir .*)/m.exec(failed.err) ?? [];
+    await cluster.exec("m3", move);
+    await cluster.exec("m1", `${enter} && perennial resume -f cluster.yaml`);
+    await cluster.prove();
+  });
 });

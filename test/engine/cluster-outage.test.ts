@@ -107,6 +107,80 @@ describe("an outage", () => {
   });
 });
 
+describe("workers whose pods a working controller-manager could evict", () => {
+  function endangered(): ManyScene {
+    const scene = outage({ workers: ["w1", "w2", "w3"], batch: 1 });
+    const plan = { ...scene.plan, nodes: { ...scene.plan.nodes!, earlyWorkers: ["w1", "w2"] } };
+    return { ...scene, plan: { ...plan, digest: digestOfPlan(plan) } };
+  }
+  const restartedWorkers = ({ many }: ManyScene): readonly string[] =>
+    many.log.flatMap((line) => /^(w\d) start kubelet$/.exec(line)?.[1] ?? []);
+
+  it("are repaired even if an API server fails, and are not restarted again by the resume", async () => {
+    const scene = endangered();
+    const apiServer = scene.many.live("m3").behaviour("kube-apiserver");
+    const { wellAfterMs } = apiServer;
+    apiServer.wellAfterMs = 3_600_000;
+    expect(await run(scene)).toMatchObject({
+      outcome: "interrupted",
+      error: { code: "bounce-failed", params: { node: "m3", consumer: "kube-apiserver" } },
+    });
+    expect(restartedWorkers(scene)).toEqual(["w1", "w2"]);
+    expect(scene.many.trees()["w1"]?.[paths.node]).not.toBe(scene.before["w1"]?.[paths.node]);
+
+    apiServer.wellAfterMs = wellAfterMs;
+    expect(await resume(scene)).toMatchObject({ outcome: "succeeded" });
+    expect(restartedWorkers(scene)).toEqual(["w1", "w2", "w3"]);
+    expectRunning(scene);
+  });
+
+  it("are reported once, with the other workers", async () => {
+    const scene = endangered();
+    const events: RunEvent[] = [];
+    const result = await run(scene, { onEvent: (event) => events.push(event) });
+    expect(result).toMatchObject({ outcome: "succeeded" });
+    expect(events.flatMap((event) => (event.type === "node-done" ? event.node : []))).toEqual([
+      "w1",
+      "w2",
+      "w3",
+    ]);
+    expect(Object.keys(counts(events))).toContain("w1/ready");
+    expectRunning(scene);
+  });
+
+  it("do not stop the control plane's recovery if they fail", async () => {
+    const scene = endangered();
+    scene.many.live("w1").behaviour("kubelet").canBeRevived = false;
+    expect(await run(scene)).toMatchObject({
+      error: { code: "workers-failed", params: { failures: [{ node: "w1" }] } },
+    });
+    expect(controllers(scene)).toHaveLength(3);
+  });
+
+  it("are restored by a rollback after the control plane has failed", async () => {
+    const scene = endangered();
+    scene.many.live("m3").behaviour("kube-apiserver").wellAfterMs = 3_600_000;
+    await run(scene);
+    await scene.many.once(({ ports }) => rollbackRun(ports, "last", { acceptExpired: true }));
+    expect(scene.many.trees()["w1"]).toEqual(scene.before["w1"]);
+  });
+});
+
+describe("a static pod that fails on a node with a duplicate manifest", () => {
+  it("is reported with the command that moves the duplicate", async () => {
+    const scene = outage();
+    const copies = (node: string) =>
+      ({ code: "manifests-copied", node, paths: [`/k/m/${node}.bak`] }) as const;
+    const plan = { ...scene.plan, notices: [copies("m2"), copies("m3")] };
+    scene.many.live("m3").behaviour("kube-apiserver").wellAfterMs = 3_600_000;
+    const { error } = await run({ ...scene, plan: { ...plan, digest: digestOfPlan(plan) } });
+    const { actions } = renderError(error!, "en", ["-f", "cluster.yaml"]);
+    expect(actions.filter(({ code }) => code === "move-manifest-copy")).toMatchObject([
+      { command: "mkdir -p /k/manifests-kept && mv /k/m/m3.bak /k/manifests-kept/", runOn: { node: "m3" } },
+    ]);
+  });
+});
+
 describe("too few reporting kubelets", () => {
   /**
    * Three control-plane nodes, and two workers outside the plan whose Ready conditions date from before the

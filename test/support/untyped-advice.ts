@@ -19,6 +19,12 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
     "error endpoint-not-ready: perennial resume",
     "error endpoint-not-ready: perennial rollback",
   ],
+  "It needs a kubelet that runs a duplicate manifest; test/e2e/recovery.test.ts runs it": [
+    "error bounce-failed: mkdir",
+  ],
+  "It needs an etcd member outside the plan; test/cli/run-failure.test.ts rolls back such a run": [
+    "error gate-refused: perennial rollback",
+  ],
   "It needs a running cluster whose node has moved": [
     "error node-moved: perennial change",
     "step change-address: perennial change",

@@ -3,6 +3,7 @@ import type { RunResult } from "../../app/operations/run/apply.ts";
 import { type AppError, type ErrorCode, isAppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan/plan.ts";
 import type { Action } from "../../report/catalog/action.ts";
+import { lacksEtcdMember } from "../../report/catalog/run-failures/advice.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { safeText } from "../../report/escape.ts";
 import { hintLines } from "../../report/text/action-text.ts";
@@ -70,6 +71,13 @@ const errorsWithNextCommand: ReadonlySet<ErrorCode> = new Set([
   "run-lacks-quorum",
 ] as const);
 
+function hasNextCommand(error: AppError): boolean {
+  return (
+    errorsWithNextCommand.has(error.code) ||
+    (isAppError(error, "gate-refused") && lacksEtcdMember(error.params))
+  );
+}
+
 /** Advice that does not apply to an open run, which may have replaced files and blocks a new plan. */
 const onlyBeforeChanges: ReadonlySet<Action["code"]> = new Set([
   "nothing-changed",
@@ -87,7 +95,7 @@ function adviseOpenRun(
   const actions = cause ? renderError(cause, lang, targetArgs).actions : [];
   if (isConcurrentChange(error) || isConcurrentChange(rollbackError))
     return [...hintLines(actions, lang), messages.closeWith(tool(`runs close ${run}`))];
-  if (cause && errorsWithNextCommand.has(cause.code)) return hintLines(actions, lang);
+  if (cause && hasNextCommand(cause)) return hintLines(actions, lang);
   const findHint = (code: "resume" | "rollback"): string | undefined =>
     hintLines(
       actions.filter((action) => action.code === code),

@@ -5,7 +5,7 @@ import type { RestartTarget } from "../../core/model/checks/diagnosis.ts";
 import type { Container, SupervisorRef } from "../../core/model/cluster/live.ts";
 import type { Refusal } from "../../core/model/plan/refusal.ts";
 import { shellQuote } from "../shell.ts";
-import { quotedRootPrefix } from "../tool-command.ts";
+import { quotedRootPrefix, remoteTool } from "../tool-command.ts";
 import type { Tool } from "../tool-command.ts";
 
 type Process = SupervisorRef & { readonly consumer: string };
@@ -42,7 +42,7 @@ export function grepKubeletLogCommand(word: string, tool: Tool): string {
 
 /** Returns the command that pipes a unit's journal into `perennial diagnose`. It has to run on the node itself. */
 export function diagnoseJournal(unit: string): string {
-  return `journalctl -u ${shellQuote(unit)} -n 200 --no-pager | perennial diagnose -`;
+  return `journalctl -u ${shellQuote(unit)} -n 200 --no-pager | ${remoteTool("diagnose -")}`;
 }
 
 /** Returns the command that prints a systemd unit file. On a live node, the output includes the unit's drop-ins. */

@@ -49,7 +49,7 @@ declare module "../../../core/model/checks/finding.ts" {
       readonly isUntouched?: true;
       /** The run repairs a webhook or an aggregated API, or approves CSRs. */
       readonly isRepair?: true;
-      /** Set if workers failed, and failed again when the run was resumed. */
+      /** Set if the run was resumed, and then failed on workers. */
       readonly hasStuckWorkers?: true;
     };
     /** An unfinished run whose lock is held by a process that is, or may be, alive. */

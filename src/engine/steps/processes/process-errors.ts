@@ -1,8 +1,9 @@
 // Classifies and describes errors that affect a single process, so that the other processes can still be handled.
 import type { Container, SupervisorRef } from "../../../core/model/cluster/live.ts";
-import { type AppError, type ErrorCode, isAppError } from "../../../core/model/errors.ts";
+import { type AppError, type ErrorCode, type ErrorParams, isAppError } from "../../../core/model/errors.ts";
 import type { RestartStep } from "../../../core/model/plan/live-step.ts";
 import type { LiveNodePorts } from "../../ports/live.ts";
+import { nodeOf, type RunContext } from "../../run/run-context.ts";
 
 const codes: ReadonlySet<ErrorCode> = new Set([
   "bounce-failed",
@@ -30,6 +31,18 @@ export async function findSupervisor(
   if (unit !== undefined) return { unit };
   const container = await findConsumerContainer(live, consumer);
   return container ? { container } : {};
+}
+
+/** Returns the duplicate manifests that the plan found on the node of a static pod. The kubelet may have started the pod from one. */
+export function findManifestCopies(
+  context: RunContext,
+  { id, consumer, unit, workload }: Pick<RestartStep, "id" | "consumer" | "unit" | "workload">,
+): Pick<ErrorParams["bounce-failed"], "manifestCopies"> {
+  if (consumer === "kubelet" || unit !== undefined || workload !== undefined) return {};
+  const manifestCopies = context.plan.notices.flatMap((notice) =>
+    notice.code === "manifests-copied" && notice.node === nodeOf(context, id) ? notice.paths : [],
+  );
+  return manifestCopies.length === 0 ? {} : { manifestCopies };
 }
 
 /**

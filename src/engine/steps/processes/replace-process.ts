@@ -11,7 +11,7 @@ import { poll } from "../../ports/poll.ts";
 import { eventNode, type RunContext } from "../../run/run-context.ts";
 import { type BackOffClearer, isDown } from "./back-off.ts";
 import { isMovedUnit } from "./moved-unit.ts";
-import { findSupervisor } from "./process-errors.ts";
+import { findManifestCopies, findSupervisor } from "./process-errors.ts";
 
 /** The kubelet checks its pods every second and its manifests every 20 s. If it takes longer, `revive` is needed. */
 const returnMs = 25_000;
@@ -126,6 +126,7 @@ export async function replaceProcess(
     where: consumer,
     reason: makeReason("no-new-process"),
     ...(await findSupervisor(live, replacement.step)),
+    ...findManifestCopies(context, replacement.step),
     ...eventNode(context, replacement.step.id),
   });
 }

@@ -42,7 +42,7 @@ import {
 } from "./live-checks.ts";
 import { isStartedBySystemd } from "./moved-unit.ts";
 import { observeOutage } from "./outage.ts";
-import { findSupervisor } from "./process-errors.ts";
+import { findManifestCopies, findSupervisor } from "./process-errors.ts";
 import { guardQuorum } from "./quorum-guard.ts";
 import { noteHeartbeats } from "./ready.ts";
 import {
@@ -337,6 +337,7 @@ async function failure(
     where,
     reason,
     ...runBy,
+    ...findManifestCopies(context, step),
     ...eventNode(context, step.id),
   });
 }

@@ -96,7 +96,7 @@ export const stepNotesEn: StepNotes = {
   "compare-clock": () =>
     "compare the output with an accurate clock. If this node's clock is wrong, correct it before you renew",
   "other-fault": ({ fault }) => faultNotesEn[fault],
-  diagnose: () => "diagnoses the failure from this node's own logs",
+  diagnose: () => "this command diagnoses the failure from this node's own logs",
   "diagnose-writer": () =>
     "on the node that logged the error: checks its certificates and logs, and suggests a fix",
   "add-name-there": ({ name }) =>

@@ -23,7 +23,7 @@ function holderOf({ what, holder, host, pid, sinceAt }: FindingParams["run-locke
 function halfDone({ isRepair }: { readonly isRepair?: true }): string {
   return isRepair
     ? "its repair is incomplete, and a webhook may still be suspended"
-    : "only some of the files may have been replaced";
+    : "some of its files may already have been replaced";
 }
 
 export const openRunsWords = {
@@ -32,7 +32,7 @@ export const openRunsWords = {
       meaning: "A run was interrupted or failed, and has not been completed, rolled back or closed.",
       message: ({ params, node }) =>
         params.hasStuckWorkers
-          ? `${named(params, node)} is not finished: renewal failed on worker nodes, and failed again when the run was resumed`
+          ? `${named(params, node)} is not finished: it was resumed, and then failed on worker nodes`
           : `${named(params, node)} was interrupted${params.isUntouched ? " before it changed anything" : `: ${halfDone(params)}`}`,
       actions: {
         "recreate-cluster-file": (p: Texts<"host" | "name">) =>

@@ -35,7 +35,7 @@ export const openRunsWords: Translation<typeof englishWords> = {
       meaning: "有一次运行中断或失败，尚未结束。",
       message: ({ params, node }) =>
         params.hasStuckWorkers
-          ? `${named(params, node)}尚未结束：工作节点续期失败，继续运行后仍然失败`
+          ? `${named(params, node)}尚未结束：继续运行后，在工作节点上失败`
           : `${named(params, node)}已中断${params.isUntouched ? "，尚未改动任何文件" : `：${halfDone(params)}`}`,
       actions: {
         "recreate-cluster-file": (p) =>

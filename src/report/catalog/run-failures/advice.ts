@@ -2,6 +2,7 @@
 import { isBlockedByBudget } from "../../../core/checks/restart/restart-progress.ts";
 import type { ErrorParams } from "../../../core/model/errors.ts";
 import { noReason } from "../../../core/model/reason.ts";
+import { belowRoot } from "../../below-root.ts";
 import { flags } from "../../flags.ts";
 import type { Tool } from "../../tool-command.ts";
 import { type Action, note, onNode, run, shell, when } from "../action.ts";
@@ -13,12 +14,47 @@ import {
   resumeOrRollBack,
   resumeRun,
 } from "../common/advice.ts";
-import { explainLogs } from "../remedies/advice.ts";
+import { explainLogs, moveManifestCopies } from "../remedies/advice.ts";
 import type { TopicAdvice } from "../subject.ts";
 
 function readProcessLog(failure: ErrorParams["rebounce-failed"]["failures"][number], tool: Tool): Action {
   const action = readLog(failure, tool);
   return failure.node === undefined ? action : onNode(failure.node, action);
+}
+
+function moveDuplicateManifests(
+  { manifestCopies, node = "" }: ErrorParams["bounce-failed"],
+  tool: Tool,
+): readonly Action[] {
+  if (manifestCopies === undefined) return [];
+  const move = moveManifestCopies(manifestCopies.map((path) => belowRoot(tool.root, path)));
+  return [note("duplicate-manifest-may-run"), onNode(node, move)];
+}
+
+/** Checks whether etcd has a member that the run cannot query. Its health checks then fail even if that member is healthy. */
+export function lacksEtcdMember({ objections }: ErrorParams["gate-refused"]): boolean {
+  return objections.some(({ code }) => code === "member-unknown");
+}
+
+function adviseRefusedGate(params: ErrorParams["gate-refused"], tool: Tool): readonly Action[] {
+  const { objections, client } = params;
+  if (lacksEtcdMember(params))
+    return [
+      ...etcdRemedies(objections, client),
+      run("resume-without-member", tool("resume")),
+      note("add-member-node"),
+      run("roll-back-for-member", tool("rollback last")),
+    ];
+  return [
+    run("resume-when-healthy", tool("resume")),
+    ...etcdRemedies(objections, client),
+    ...when(
+      objections.some(({ code }) => code === "member-unreachable" || code === "member-unhealthy"),
+      run("close-if-member-expired", tool("runs close last")),
+      run("renew-after-close", tool("renew")),
+    ),
+    note("plan-with-outage", { option: flags.acceptOutage }),
+  ];
 }
 
 export const runFailuresAdvice = {
@@ -46,6 +82,7 @@ export const runFailuresAdvice = {
               ? run("explain-logs", tool("diagnose"))
               : explainLogs(tool, params.node),
           ]),
+      ...moveDuplicateManifests(params, tool),
       ...resumeOrRollBack(tool),
     ],
     "rebounce-failed": ({ failures }, tool) => [
@@ -57,16 +94,7 @@ export const runFailuresAdvice = {
       note("skip-snapshot", { option: flags.noSnapshot }),
     ],
     "live-proof-failed": (_, tool) => [run("verify-all", tool("verify")), ...resumeOrRollBack(tool)],
-    "gate-refused": ({ objections, client }, tool) => [
-      run("resume-when-healthy", tool("resume")),
-      ...etcdRemedies(objections, client),
-      ...when(
-        objections.some(({ code }) => code === "member-unreachable" || code === "member-unhealthy"),
-        run("close-if-member-expired", tool("runs close last")),
-        run("renew-after-close", tool("renew")),
-      ),
-      note("plan-with-outage", { option: flags.acceptOutage }),
-    ],
+    "gate-refused": adviseRefusedGate,
     "node-failed": (_, tool) => resumeOrRollBack(tool),
     "run-lacks-quorum": ({ run: id }, tool) => [
       run("close-and-keep", tool(`runs close ${id}`)),

@@ -71,6 +71,10 @@ export const runFailuresWords = {
           : p.stage === "health"
             ? `${processName(p)} has restarted but is unhealthy: ${p.reason}`
             : `${processName(p)} has restarted, but verification of ${p.where} failed: ${p.reason}`,
+      actions: {
+        "duplicate-manifest-may-run":
+          "the kubelet may have started this pod from an outdated copy of its manifest",
+      },
     },
     "rebounce-failed": {
       meaning: "The rollback restored the files, but some processes did not recover.",
@@ -102,6 +106,11 @@ export const runFailuresWords = {
           "nothing was stopped; make the etcd members healthy first, then resume the run",
         "close-if-member-expired":
           "if an etcd member is down because its own certificates have expired, mark this run as closed so that a new renewal can start",
+        "resume-without-member":
+          "only if that member has left the cluster, remove it with etcdctl member remove, and then resume the run",
+        "add-member-node":
+          "otherwise a new plan is needed: make sure that the member's node is in the cluster file, and that its etcd is running",
+        "roll-back-for-member": "roll back this run, and then repeat the command that started it",
         "plan-with-outage": (p: Texts<"option">) =>
           `if a temporary etcd outage is acceptable, create a new plan with ${p.option}`,
       },
