@@ -1,4 +1,5 @@
 // Real-world control planes that differ from kubeadm's: what is reported, and what the advised command does.
+import { execFileSync } from "node:child_process";
 import { chownSync, cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -321,6 +322,19 @@ describe("a kubeadm control plane with additions", () => {
     expect(out).toContain(`mv ${root}/${manifests}/etcd.yaml.bak ${root}/etc/kubernetes/manifests-kept/`);
     rmSync(join(root, manifests, "etcd.yaml.bak"));
     expect((await run(root, "plan")).out).not.toContain("manifests-kept");
+  });
+
+  it("gets its manifests back from the advised commands after their directory was renamed", async () => {
+    const root = await controlPlane();
+    const manifests = join(root, "etc/kubernetes/manifests");
+    mkdirSync(join(root, "var/lib/etcd/member"), { recursive: true });
+    const before = snapshotTree(manifests);
+    renameSync(manifests, `${manifests}.bak`);
+    const overview = (): Promise<CliResult> => runCli(["--root", root], { now: Date.now() });
+    const { out } = await overview();
+    for (const command of new Set(out.match(/mkdir -p .*/g))) execFileSync("sh", ["-c", command]);
+    expect(snapshotTree(manifests)).toEqual(before);
+    expect((await overview()).code).toBe(0);
   });
 
   // https://github.com/kubernetes/minikube/issues/10726

@@ -33,6 +33,7 @@ declare module "../../model/checks/finding.ts" {
       readonly path: string;
       readonly neededBy: string;
       readonly found: string | null;
+      readonly lacksDirectory?: true;
     };
     "manifest-copied": { readonly path: string; readonly original: string };
     /** `holdsAddress`: the pod holds the virtual IP through which clients reach the API server. */
@@ -115,16 +116,11 @@ function manifests({
   missingManifests = [],
 }: NodeInventory): readonly AnyFinding[] {
   return [
-    ...missingManifests.map(({ component, manifest, neededBy, found }) =>
+    ...missingManifests.map(({ component, manifest, ...evidence }) =>
       createFindingFactory(subject(node, component), fileAddress(node, manifest))(
         "manifest-missing",
         "critical",
-        {
-          component,
-          path: manifest,
-          neededBy,
-          found,
-        },
+        { component, path: manifest, ...evidence },
       ),
     ),
     ...copiedManifests.map(({ path, original }) =>

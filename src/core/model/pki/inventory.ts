@@ -251,6 +251,8 @@ export interface MissingManifest {
   readonly neededBy: string;
   /** The path of a matching manifest; null if there is none in the usual locations. */
   readonly found: string | null;
+  /** Set if the manifest directory is missing too. */
+  readonly lacksDirectory?: true;
 }
 
 export interface Setting {

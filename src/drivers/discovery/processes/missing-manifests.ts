@@ -50,7 +50,14 @@ export async function missingManifests(
     if (neededBy === null) continue;
     const found = left ?? (await searchForManifest(discovery, component, manifest));
     if (running.length > 0 && !(await isStillRunning(discovery.view, found))) continue;
-    missing.push({ component, manifest, neededBy, found: found?.manifest ?? null });
+    const lacksDirectory = (await discovery.view.list(posix.dirname(manifest))) === null;
+    missing.push({
+      component,
+      manifest,
+      neededBy,
+      found: found?.manifest ?? null,
+      ...(lacksDirectory && { lacksDirectory }),
+    });
   }
   return missing.toSorted((a, b) => a.component.localeCompare(b.component));
 }

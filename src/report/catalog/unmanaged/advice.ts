@@ -1,13 +1,22 @@
 // Advice for findings about certificates and processes that Perennial cannot read or renew.
 import { hasSystemCode } from "../../../core/checks/unreadable.ts";
+import type { FindingParams } from "../../../core/model/checks/finding.ts";
 import { grepKubeletLogCommand, showUnitCommand, stopPodCommand } from "../../commands/processes.ts";
 import { shellQuote } from "../../shell.ts";
 import { remoteTool, type Tool } from "../../tool-command.ts";
 import { type Action, note, run, shell, when } from "../action.ts";
-import { inspectFile, ownerProcedure } from "../common/advice.ts";
+import { inspectFile, ownerProcedure, parentDirectory } from "../common/advice.ts";
 import { adviseMissingCaKeys } from "../obstacles/advice.ts";
 import { moveManifestCopies, renewDue, searchManifest } from "../remedies/advice.ts";
 import type { TopicAdvice } from "../subject.ts";
+
+function moveManifestBack(
+  found: string,
+  { path, lacksDirectory }: FindingParams["manifest-missing"],
+): Action {
+  const create = lacksDirectory ? `mkdir -p ${shellQuote(parentDirectory(path))} && ` : "";
+  return shell("move-manifest-back", `${create}mv ${shellQuote(found)} ${shellQuote(path)}`);
+}
 
 function showUnit(path: string, tool: Tool): readonly Action[] {
   return [shell("show-unit", showUnitCommand(path, tool)), run("inspect-each", tool("inspect FILE"))];
@@ -30,7 +39,7 @@ export const unmanagedAdvice = {
     "manifest-missing": ({ params, tool }) => [
       params.found === null
         ? searchManifest(params.component, params.path, tool)
-        : shell("move-manifest-back", `mv ${shellQuote(params.found)} ${shellQuote(params.path)}`),
+        : moveManifestBack(params.found, params),
     ],
     "manifest-copied": ({ params }) => [moveManifestCopies([params.path])],
     "pod-loses-certificate": ({ params, node, tool }) => [
