@@ -107,7 +107,7 @@ export const runFailuresWords = {
         "close-if-member-expired":
           "if an etcd member is down because its own certificates have expired, mark this run as closed so that a new renewal can start",
         "resume-without-member":
-          "only if that member has left the cluster, remove it with etcdctl member remove, and then resume the run",
+          "only if that member has left the cluster, remove it from etcd's member list, and then resume the run",
         "add-member-node":
           "otherwise a new plan is needed: make sure that the member's node is in the cluster file, and that its etcd is running",
         "roll-back-for-member": "roll back this run, and then repeat the command that started it",

@@ -98,7 +98,7 @@ export const runFailuresWords: Translation<typeof englishWords> = {
         "resume-when-healthy": "未停止任何进程；请先让 etcd 各成员恢复健康，然后继续该运行",
         "close-if-member-expired":
           "如果某个 etcd 成员因自身证书过期而停止，请把本次运行标记为已关闭，以便开始新的续期",
-        "resume-without-member": "仅当该成员已离开集群时，用 etcdctl member remove 将其移除，然后继续该运行",
+        "resume-without-member": "仅当该成员已离开集群时，将其从 etcd 的成员列表中移除，然后继续该运行",
         "add-member-node": "否则需要重新生成计划：请确认该成员的节点已写入集群文件，且其 etcd 正在运行",
         "roll-back-for-member": "请回滚本次运行，然后重新执行发起它的命令",
         "plan-with-outage": (p) => `如果允许 etcd 暂时不可用，请加上 ${p.option} 重新生成计划`,
