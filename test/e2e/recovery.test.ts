@@ -109,8 +109,8 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     expect(failed.err).toMatch(/error: kube-apiserver on m3 /);
     const ready = `kubectl get nodes m2 w1 -o 'jsonpath={.items[*].status.conditions[?(@.type=="Ready")].status}'`;
     expect(await cluster.exec("m1", ready)).toBe("True True");
-    const [, move = "false"] = /^hint: on m3: .*?: (mkdir .*)/m.exec(failed.err) ?? [];
-    await cluster.exec("m3", move);
+    for (const [, command = ""] of failed.err.matchAll(/^hint: on m3: .*?: ((?:mkdir|systemctl) .*)/gm))
+      await cluster.exec("m3", command);
     await cluster.exec("m1", `${enter} && perennial resume -f cluster.yaml`);
     await cluster.prove();
   });

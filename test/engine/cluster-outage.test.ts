@@ -181,6 +181,20 @@ describe("a static pod that fails on a node with a duplicate manifest", () => {
   });
 });
 
+describe("a static pod that the kubelet does not start", () => {
+  it("is reported with the command that restarts the kubelet", async () => {
+    const scene = outage();
+    Object.assign(scene.many.live("m3").behaviour("kube-apiserver"), {
+      returnsAfterMs: null,
+      canBeRevived: false,
+    });
+    const { error } = await run(scene);
+    expect(renderError(error!, "en", ["-f", "cluster.yaml"]).actions).toContainEqual(
+      expect.objectContaining({ command: "systemctl restart kubelet", runOn: { place: "node", node: "m3" } }),
+    );
+  });
+});
+
 describe("too few reporting kubelets", () => {
   /**
    * Three control-plane nodes, and two workers outside the plan whose Ready conditions date from before the

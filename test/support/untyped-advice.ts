@@ -21,6 +21,7 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
   ],
   "It needs a kubelet that runs a duplicate manifest; test/e2e/recovery.test.ts runs it": [
     "error bounce-failed: mkdir",
+    "error bounce-failed: systemctl",
   ],
   "It needs an etcd member outside the plan; test/cli/run-failure.test.ts rolls back such a run": [
     "error gate-refused: perennial rollback",

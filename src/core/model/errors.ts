@@ -262,6 +262,8 @@ export interface ErrorParams {
     readonly stage: "return" | "health" | "served";
     readonly where: string;
     readonly reason: Reason;
+    /** Set if the kubelet was to start the process, and has not. */
+    readonly isStaticPod?: true;
     /** The duplicate manifests that the plan found on the node of a static pod. */
     readonly manifestCopies?: readonly string[];
   };

@@ -126,6 +126,7 @@ export async function replaceProcess(
     where: consumer,
     reason: makeReason("no-new-process"),
     ...(await findSupervisor(live, replacement.step)),
+    ...(returns && { isStaticPod: true }),
     ...findManifestCopies(context, replacement.step),
     ...eventNode(context, replacement.step.id),
   });

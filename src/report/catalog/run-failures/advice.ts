@@ -22,13 +22,18 @@ function readProcessLog(failure: ErrorParams["rebounce-failed"]["failures"][numb
   return failure.node === undefined ? action : onNode(failure.node, action);
 }
 
-function moveDuplicateManifests(
-  { manifestCopies, node = "" }: ErrorParams["bounce-failed"],
+/**
+ * Returns the advice for a static pod with a duplicate manifest, or that the kubelet has not started. A kubelet that has never reached
+ * the API does not replace a static pod whose manifest has changed.
+ */
+function reloadManifests(
+  { manifestCopies, node = "", isStaticPod }: ErrorParams["bounce-failed"],
   tool: Tool,
 ): readonly Action[] {
-  if (manifestCopies === undefined) return [];
+  const restart = onNode(node, shell("restart-kubelet-for-manifest", "systemctl restart kubelet"));
+  if (manifestCopies === undefined) return when(isStaticPod, restart);
   const move = moveManifestCopies(manifestCopies.map((path) => belowRoot(tool.root, path)));
-  return [note("duplicate-manifest-may-run"), onNode(node, move)];
+  return [note("duplicate-manifest-may-run"), onNode(node, move), restart];
 }
 
 /** Checks whether etcd has a member that the run cannot query. Its health checks then fail even if that member is healthy. */
@@ -82,7 +87,7 @@ export const runFailuresAdvice = {
               ? run("explain-logs", tool("diagnose"))
               : explainLogs(tool, params.node),
           ]),
-      ...moveDuplicateManifests(params, tool),
+      ...reloadManifests(params, tool),
       ...resumeOrRollBack(tool),
     ],
     "rebounce-failed": ({ failures }, tool) => [

@@ -72,6 +72,8 @@ export const runFailuresWords = {
             ? `${processName(p)} has restarted but is unhealthy: ${p.reason}`
             : `${processName(p)} has restarted, but verification of ${p.where} failed: ${p.reason}`,
       actions: {
+        "restart-kubelet-for-manifest":
+          "after you have changed or moved a manifest, restart the kubelet, which may otherwise not start the new pod",
         "duplicate-manifest-may-run":
           "the kubelet may have started this pod from an outdated copy of its manifest",
       },

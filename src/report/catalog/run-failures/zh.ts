@@ -68,7 +68,10 @@ export const runFailuresWords: Translation<typeof englishWords> = {
           : p.stage === "health"
             ? `${processName(p)} 已重新启动，但不健康：${p.reason}`
             : `${processName(p)} 已重新启动，但 ${p.where} 验证失败：${p.reason}`,
-      actions: { "duplicate-manifest-may-run": "kubelet 可能用清单的旧副本启动了该 Pod" },
+      actions: {
+        "restart-kubelet-for-manifest": "更改或移动清单后，请重启 kubelet，否则它可能不会启动新的 Pod",
+        "duplicate-manifest-may-run": "kubelet 可能用清单的旧副本启动了该 Pod",
+      },
     },
     "rebounce-failed": {
       meaning: "回滚已恢复文件，但部分进程未恢复。",
