@@ -1,7 +1,17 @@
 // Discovery of certificates from units, containers, argument files and other static pods. Unreadable files are
 // reported.
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  chownSync,
+  cpSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { checkResult } from "../../../src/app/queries/check/check-result.ts";
@@ -351,6 +361,18 @@ describe("a control-plane node without any manifest", () => {
     expect(await missingIn(await moved(directory, etcdData))).toEqual(
       components.map((name) => [name, `${directory}/${name}.yaml`]),
     );
+  });
+
+  it("is not given a manifest that every user can write", async () => {
+    const root = await moved("/root/m", "/var/lib/etcd");
+    chmodSync(join(root, "root/m/kube-apiserver.yaml"), 0o666);
+    expect(await missingIn(root)).toEqual([["kube-apiserver", null]]);
+  });
+
+  it("is not given another user's manifest", needs("root"), async () => {
+    const root = await moved("/tmp", "/var/lib/etcd");
+    chownSync(join(root, "tmp/kube-apiserver.yaml"), 1000, 1000);
+    expect(await missingIn(root)).toEqual([["kube-apiserver", null]]);
   });
 
   it("does not need etcd's manifest if it has no member's data", async () => {

@@ -5,6 +5,7 @@ import { parseManifest, resolveHostPath } from "../../../core/formats/manifest.t
 import type { ConfiguredProcess } from "../../../core/model/cluster/processes.ts";
 import { attempt, isAppError } from "../../../core/model/errors.ts";
 import type { MissingManifest } from "../../../core/model/pki/inventory.ts";
+import type { Permissions } from "../../../core/model/run/file-record.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 import { type Discovery, flagValue, expandPathTemplate, type ProcessDefinition } from "../context.ts";
 import { sansFromUrl } from "../files/expected-names.ts";
@@ -173,10 +174,11 @@ const maxFiles = 200;
 const manifestSuffix = /ya?ml|json|bak|old|orig|save|off|disabled/;
 
 async function searchForManifest(
-  { view }: Discovery,
+  discovery: Discovery,
   component: string,
   manifest: string,
 ): Promise<ProcessDefinition | null> {
+  const { view } = discovery;
   const own = posix.dirname(manifest);
   const tops = [own, posix.dirname(own), ...usual];
   const listed = await Promise.all(tops.map(async (top) => listDirectoryOrEmpty(view, top)));
@@ -197,12 +199,26 @@ async function searchForManifest(
     files
       .flat()
       .slice(0, maxFiles)
-      .map((path) => manifestAt(view, path)),
+      .map(async (path) => ((await isTrusted(discovery, path)) ? manifestAt(view, path) : null)),
   );
   const [newest] = found
     .flatMap((one) => (one !== null && isComponentPod(one.pod, component, manifest) ? [one] : []))
     .toSorted((a, b) => b.changedAt - a.changedAt);
   return newest ?? null;
+}
+
+/** Checks that only root or the owner of the node's CA can have written a file. Anyone can create one in `/tmp`. */
+async function isTrusted(discovery: Discovery, path: string): Promise<boolean> {
+  const permissionsOf = async (file: string): Promise<Permissions | undefined> => {
+    const reading = await discovery.view.read(file);
+    return reading.state === "present" ? reading.facts.permissions : undefined;
+  };
+  const own = await permissionsOf(path);
+  if (own === undefined) return false;
+  const [authority] = discovery.profile.authorities;
+  const owner = authority && (await permissionsOf(expandPathTemplate(discovery, authority.certificate)));
+  const isGroupTrusted = own.gid === 0 || own.gid === owner?.gid;
+  return (own.uid === 0 || own.uid === owner?.uid) && (own.mode & (isGroupTrusted ? 0o002 : 0o022)) === 0;
 }
 
 async function manifestAt(
