@@ -33,7 +33,7 @@ it("ends with a rollback, which works, if etcd has a member that the plan lacks"
   const lines: string[] = [];
   reportFailure(result, { plan, targetArgs: [], io: { lang: "en", err: (line) => void lines.push(line) } });
   expect(lines.at(-1)).toMatch(/: perennial rollback last\n$/);
-  expect(await many.once(({ ports }) => rollbackRun(ports, "last", {}))).toMatchObject({
+  expect(await many.once(({ ports }) => rollbackRun(ports, "last", { acceptExpired: false }))).toMatchObject({
     outcome: "rolled-back",
   });
   expect(many.trees()).toEqual(before);

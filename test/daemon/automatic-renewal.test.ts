@@ -130,6 +130,13 @@ it("never approves the renewal of an unlisted CA or an outage of etcd automatica
   );
 });
 
+it("does not approve a plan that restores a moved manifest", () => {
+  const policy: RenewalPolicy = { ...defaultRenewalPolicy, leaves: "alone" };
+  const plan = { certificates: 1, authorities: [], mustAllow: false };
+  expect(isAllowedByPolicy(policy, plan)).toBe(true);
+  expect(isAllowedByPolicy(policy, { ...plan, restoresManifest: true })).toBe(false);
+});
+
 it("does not count a stale plan as a failure, and waits an hour between attempts", async () => {
   const { service, started } = await failWith("plan-stale");
   expect(started.length).toBeGreaterThanOrEqual(4);

@@ -52,6 +52,8 @@ export interface PlanSummary {
   readonly endsAt: number | null;
   /** True if the approver has to accept an outage of etcd, or the risk of `operation`. */
   readonly mustAllow: boolean;
+  /** Set if the plan starts a static pod whose manifest was moved away, possibly on purpose. */
+  readonly restoresManifest?: true;
   /** The step ids of each node and column. */
   readonly work: readonly {
     readonly node: string;
@@ -150,6 +152,7 @@ export function summarizePlan(plan: Plan): PlanSummary {
     endsAt: expiries.length === 0 ? null : expiries.reduce((a, b) => Math.min(a, b)),
     withinMs: plan.request.withinSeconds * 1000,
     mustAllow: plan.nodes?.acceptOutage === true,
+    ...(plan.notices.some(({ code }) => code === "manifest-returned") && { restoresManifest: true }),
     work: groupStepsByNode(plan),
     sequence: steps.map(({ id }) => id),
     deferred: allSteps({ phases: listDeferredPhases(plan) }).map(({ id }) => id),

@@ -60,9 +60,10 @@ export function listAutomaticallyDue(
 /** Checks whether the policy allows everything in a plan. A plan that renews no certificate always needs an approval. */
 export function isAllowedByPolicy(
   { leaves, authorities }: RenewalPolicy,
-  plan: Pick<PlanSummary, "certificates" | "authorities" | "mustAllow">,
+  plan: Pick<PlanSummary, "certificates" | "authorities" | "mustAllow" | "restoresManifest">,
 ): boolean {
-  if (plan.mustAllow || plan.certificates + plan.authorities.length === 0) return false;
+  if (plan.mustAllow || plan.restoresManifest || plan.certificates + plan.authorities.length === 0)
+    return false;
   // The certificates that a CA has signed are renewed with it.
   const areLeavesAllowed = plan.certificates === 0 || leaves === "alone" || plan.authorities.length > 0;
   return areLeavesAllowed && plan.authorities.every((name) => authorities.includes(name));

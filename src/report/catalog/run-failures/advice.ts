@@ -48,7 +48,10 @@ function adviseRefusedGate(params: ErrorParams["gate-refused"], tool: Tool): rea
       ...etcdRemedies(objections, client),
       run("resume-without-member", tool("resume")),
       note("add-member-node"),
-      run("roll-back-for-member", tool("rollback last")),
+      // A rollback of changed nodes has the same health check.
+      params.step.endsWith("/rollback")
+        ? run("close-and-keep", tool("runs close last"))
+        : run("roll-back-for-member", tool("rollback last")),
     ];
   return [
     run("resume-when-healthy", tool("resume")),
