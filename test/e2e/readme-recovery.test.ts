@@ -35,6 +35,18 @@ async function readRenewalTimes(cluster: Cluster, host: string): Promise<readonl
   return (await cluster.exec(host, `${replaced}; ${started}`)).trim().split("\n").map(Number);
 }
 
+/** Gives ops a copy of admin.conf on each control-plane node, as kubeadm instructs. */
+async function copyAdminKubeconfig(cluster: Cluster): Promise<void> {
+  const owner = "-o 1500 -g 1500";
+  const copy = `install -d ${owner} -m 775 ~ops/.kube && install ${owner} -m 600 /etc/kubernetes/admin.conf ~ops/.kube/config`;
+  for (const host of cluster.controlPlane) await cluster.exec(host, copy);
+}
+
+async function expectCurrentKubeconfigs(cluster: Cluster): Promise<void> {
+  const compare = "cmp /etc/kubernetes/admin.conf ~ops/.kube/config && stat -c '%u:%g %a' ~ops/.kube/config";
+  for (const host of cluster.controlPlane) expect(await cluster.exec(host, compare)).toBe("1500:1500 600\n");
+}
+
 describe("three control-plane nodes and a worker, with sudo and no SSH forwarding", needs("cluster"), () => {
   const getCluster = useCluster(startCluster);
 
@@ -47,13 +59,15 @@ describe("three control-plane nodes and a worker, with sudo and no SSH forwardin
 
   it("are renewed one node at a time by the commands of the README", async () => {
     const cluster = await getHardenedCluster();
+    await copyAdminKubeconfig(cluster);
     await cluster.mark();
     const before = storedFiles(cluster);
 
     await typeAsOps(cluster, init);
     expect(await typeAsOps(cluster, "cat cluster.yaml")).toContain("user: ops");
-    await typeAsOps(cluster, renewAll);
+    expect(await typeAsOps(cluster, renewAll)).toContain("run there: perennial kubeconfig refresh -f");
 
+    await expectCurrentKubeconfigs(cluster);
     expectReplaced(cluster, before, "pki/apiserver.crt");
     const byNode = await Promise.all(cluster.controlPlane.map((host) => readRenewalTimes(cluster, host)));
     const times = byNode.toSorted(([a = 0], [b = 0]) => a - b).flat();
@@ -65,6 +79,7 @@ describe("three control-plane nodes and a worker, with sudo and no SSH forwardin
   it("are recovered after expiry and a reboot, although the terminal is closed", async () => {
     const cluster = await getHardenedCluster();
     await cluster.expire("-reboot");
+    await copyAdminKubeconfig(cluster);
     await expect(cluster.prove({ only: "leaf certificate matches" })).rejects.toThrow("FALSE");
 
     expect(await typeAsOps(cluster, overview, 3)).toContain(`Next: ${init}`);
@@ -80,6 +95,7 @@ describe("three control-plane nodes and a worker, with sudo and no SSH forwardin
     const [follow = ""] = /sudo .*$/.exec(status.trimEnd()) ?? [];
     expect(await typeAsOps(cluster, follow)).toMatch(/^Done: \d+ certificates renewed and verified/m);
     await cluster.prove();
+    await expectCurrentKubeconfigs(cluster);
     await typeAsOps(cluster, verify);
   });
 });

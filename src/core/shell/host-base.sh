@@ -4,7 +4,7 @@
 
 umask 077
 set -f
-owed=0 foreign=0 reader=none me='' group='' safe='' rooms='' lives='' sums='' bare=0 code=0 opened=/proc/self/fd/4 nl='
+owed=0 foreign=0 in_home=0 users=0 reader=none me='' group='' safe='' rooms='' lives='' sums='' bare=0 code=0 opened=/proc/self/fd/4 nl='
 '
 
 # Ends a task; every task must exit through here. Discards unread input, so that the next task does not receive it.
@@ -113,11 +113,15 @@ survey() {
 
 # may_be_foreign FOLDER MODE: checks whether another user may own this directory. Kubespray gives the cluster's configuration to the
 # users kube and etcd. They can exchange entries at any time, so the caller must hold the directory, change a new file only
-# through its descriptor, and rename it with mv -T.
+# through its descriptor, and rename it with mv -T. If $in_home is 1, it also accepts a user's directories, and then sets users
+# to 1: the caller may replace only a file of that user.
 may_be_foreign() {
-  case ${1#"$ROOT"} in /etc/kubernetes/* | /etc/etcd/* | /etc/ssl/etcd/*) ;; *) return 1 ;; esac
+  case $in_home:${1#"$ROOT"} in
+  1:/home/?*) users=1 ;;
+  ?:/etc/kubernetes/* | ?:/etc/etcd/* | ?:/etc/ssl/etcd/*) is_safe 0 "$2" || return 1 ;;
+  *) return 1 ;;
+  esac
   case $(mv -fT 2>&1) in *' option'*) return 1 ;; esac
-  is_safe 0 "$2"
 }
 
 # safe_folders FOLDER...: responds with the directories that another user can write to, outermost first, if there are any. Such a

@@ -83,16 +83,35 @@ stage() {
   aim "$path"
   recall || { bare=0; look; }
   [ "$found" = "$expect" ] || answer conflict "$found"
+  like=./$name
+  [ "$users" = 1 ] || write_draft
+  [ "$found" = absent ] || { stage_for_user; } 3<"./$name"
+  refuse_users
+}
+
+# Stages a replacement for the file on descriptor 3. The user can read the new content, and could point the name at a file that
+# they cannot read, such as admin.conf. So the owner, hash and attributes all come from the descriptor.
+stage_for_user() {
+  like=/proc/self/fd/3 bare=0 mode=0${mode#?}
+  [ -f "$like" ] || return
+  traits=$(stat -L -c '%s %a %u %g %Y %y' "$like" 2>&1) || answer unreadable "$traits"
+  ids=${traits#* * }
+  is_users "${ids%% *}" || return
+  sha "$like"
+  [ "$digest" = "$expect" ] || answer conflict "$digest"
+  write_draft
+}
+
+write_draft() {
   [ "$state" != nowhere ] || make_folder
   [ "$name" = "$base" ] || answer named "$name"
   if [ "$found" = "$sha" ] && [ "$again" = 0 ]; then
     labels=''
-    [ "$labelled" = 0 ] || labels_of "./$name"
+    [ "$labelled" = 0 ] || labels_of "$like"
     answer same "$at" "$traits" "$labels"
   fi
-  like=''
-  if [ "$found" != absent ]; then
-    like=./$name
+  if [ "$found" = absent ]; then like=''
+  else
     ids=${traits#* * }
     uid=${uid:-${ids%% *}} ids=${ids#* }
     gid=${gid:-${ids%% *}}

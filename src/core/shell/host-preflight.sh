@@ -5,6 +5,7 @@
 preflight() {
   aim "$path"
   if [ "$state" = nowhere ]; then to_missing; found=absent; else glance; fi
+  [ "$users" = 0 ] || { [ "$found" != absent ] && is_users "${ids%:*}"; } || refuse_users
   case $nl$rooms in
   *"$nl$ROOT$at/ "*) ;;
   *) forecast "$ROOT$at/" ;;

@@ -18,7 +18,8 @@ trim() {
 # KEEP=all rejects directories on the path that others can write to, and KEEP=held does so with the exception of may_be_foreign.
 # KEEP=folders stores their modes and owners in $folders.
 walk() {
-  rest=$1 keep=$2 link='' at='' name='' linked=0 hops=0 dangling='' folders='' target=''
+  rest=$1 keep=$2 link='' at='' name='' linked=0 hops=0 dangling='' folders='' target='' users=0
+  case $1 in home/*/*/*/*) in_home=0 ;; home/*/.kube/*) in_home=1 ;; *) in_home=0 ;; esac
   set --
   [ -d "$ROOT/" ] || answer rootless
   while :; do
@@ -65,7 +66,7 @@ follow() {
   hops=$((hops + 1))
   [ "$hops" -le 40 ] || answer unreadable 'Too many levels of symbolic links'
   target=$(readlink -n "$p" && echo .) || answer unreadable again
-  target=${target%.} linked=1
+  target=${target%.} linked=1 in_home=0
   case $target in /*) at='' ;; esac
   link=$target/$link
   trim
@@ -111,4 +112,17 @@ look() {
   [ "${traits%% *}" -le 1048576 ] || answer large "${traits%% *}"
   sha "./$name"
   found=$digest
+}
+
+# is_users UID: checks that this user, who is not root, owns the current directory. A directory on a network file system does not
+# count, because several nodes would then replace the same file with different contents.
+is_users() {
+  case $(stat -f -c %T . 2>/dev/null) in nfs* | smb* | cifs | ceph | fuse* | lustre | gpfs) return 1 ;; esac
+  [ "$1" != 0 ] && [ "$1" = "$(stat -c %u . 2>/dev/null)" ]
+}
+
+# Responds with the directories on $path that belong to a user.
+refuse_users() {
+  walk "$path" all
+  answer unreadable again
 }

@@ -456,6 +456,76 @@ describeShells(shells, "the remote file store, %s", (shell) => {
     });
   });
 
+  describe("a user's kubeconfig", needs("root"), () => {
+    const kubeconfig = fileAddress("m1", "/home/ops/.kube/config");
+    const inHome = (name: string): string => join(root, "home/ops", name);
+    const stage = (one = store, expected = sha256("old\n")) =>
+      one.stage(kubeconfig, bytesOf("new\n"), staging(expected));
+    const refused = {
+      code: "store-write-failed",
+      params: { unsafeDirectories: expect.arrayContaining([expect.objectContaining({ uid: "65534" })]) },
+    };
+
+    beforeEach(() => {
+      mkdirSync(inHome(".kube"), { recursive: true });
+      chmodSync(inHome(".kube"), 0o775);
+      writeFileSync(inHome(".kube/config"), "old\n", { mode: 0o600 });
+      for (const name of ["", ".kube", ".kube/config"]) chownSync(inHome(name), nobody, nobody);
+    });
+
+    it("is replaced, also by a resumed run, and keeps its owner", async () => {
+      expect(await store.preflight(kubeconfig)).toBeNull();
+      await store.discard(await stage());
+      expect(await store.commit(await store.adopt(await stage(), 8), { fence })).toBe("written");
+
+      expect(readFileSync(inHome(".kube/config"), "utf8")).toBe("new\n");
+      expect(statSync(inHome(".kube/config"))).toMatchObject({ uid: nobody, gid: nobody, mode: 0o100_600 });
+      expect(readdirSync(inHome(".kube"))).toEqual(["config"]);
+    });
+
+    it("is refused if it is another user's file, a link, missing, or outside .kube", async () => {
+      chownSync(inHome(".kube/config"), 0, 0);
+      expect(await store.preflight(kubeconfig)).toMatchObject(refused);
+      expect(await failure(stage())).toMatchObject(refused);
+
+      chownSync(inHome(".kube/config"), nobody, nobody);
+      renameSync(inHome(".kube/config"), inHome(".kube/other"));
+      expect(await store.preflight(kubeconfig)).toMatchObject(refused);
+      expect(await failure(stage(store, "absent"))).toMatchObject(refused);
+
+      symlinkSync("other", inHome(".kube/config"));
+      expect(await failure(stage())).toMatchObject(refused);
+
+      renameSync(inHome(".kube"), inHome("tls"));
+      expect(await store.preflight(fileAddress("m1", "/home/ops/tls/other"))).toMatchObject(refused);
+    });
+
+    it("is refused on a file system that other nodes may share", async () => {
+      const onNfs = openLocalShell({
+        shell,
+        tamper: (script, input) => [script.replace("stat -f -c %T .", "echo nfs"), input],
+      });
+      onTestFinished(() => onNfs.close());
+
+      expect(await open({ host: onNfs }).preflight(kubeconfig)).toMatchObject(refused);
+    });
+
+    it("does not reveal the successor of root's file to a user who exchanges links", async () => {
+      // The user's file is a link to root's file, with the expected content, from the moment before it is opened.
+      const exchange = `ln -sf '${live()}' "./$name"; like=./$name`;
+      const tampered = openLocalShell({
+        shell,
+        tamper: (script, input) => [script.replace("like=./$name", () => exchange), input],
+      });
+      onTestFinished(() => tampered.close());
+
+      await failure(stage(open({ host: tampered })));
+
+      expect(lstatSync(inHome(".kube/config")).isSymbolicLink()).toBe(true);
+      expect(readdirSync(inHome(".kube"))).toEqual(["config"]);
+    });
+  });
+
   describe("write failures", () => {
     it("changes and reports nothing in preflight if a write would succeed", async () => {
       const before = [treeOf(root), statSync(live()).mtimeMs, statSync(dirname(live())).mtimeMs];
