@@ -1,11 +1,11 @@
-// Over SSH, a user's home directory cannot be written. The kubeconfigs there must not stop a renewal.
+// Over SSH, a kubeconfig in a user's home cannot always be written, for example if root owns it. It must not stop a renewal.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { planWithoutUnwritable } from "../../src/app/operations/renew/plan.ts";
 import { preflightFiles } from "../../src/app/operations/run/file-preflight.ts";
 import { AppError } from "../../src/core/model/errors.ts";
-import type { RenewRequest } from "../../src/core/model/plan/plan.ts";
+import type { Plan, RenewRequest } from "../../src/core/model/plan/plan.ts";
 import { foreignText } from "../../src/core/model/reason.ts";
 import { buildPlan } from "../../src/core/plan/renew/build.ts";
 import { findSkippedCertificates } from "../../src/core/plan/renew/skipped-certificates.ts";
@@ -19,9 +19,16 @@ import { expiredClient, kubeconfigFor, put } from "../support/unlisted-leaves.ts
 
 const unsafeDirectories = [{ path: "/home/ops", uid: "1000", gid: "100", mode: "750" }];
 
-async function planWithHomes(request: Partial<RenewRequest>) {
+async function planWithHomes(
+  request: Partial<RenewRequest>,
+  { isOutdated = false, hasApiWork = false } = {},
+) {
   const root = await controlPlane();
-  put(root, "home/ops/.kube/config", readFileSync(join(root, "etc/kubernetes/admin.conf")));
+  const subject = { commonName: "kubernetes-admin", organizations: ["kubeadm:cluster-admins"] };
+  const copy = isOutdated
+    ? kubeconfigFor(root, await expiredClient(authorityIn(root, "ca"), subject))
+    : readFileSync(join(root, "etc/kubernetes/admin.conf"));
+  put(root, "home/ops/.kube/config", copy);
   const own = await expiredClient(authorityIn(root, "ca"), { notAfter: today + 300 * day });
   put(root, "home/dev/.kube/config", kubeconfigFor(root, own));
   const { facts } = await fakeLiveScan(root, today, "m1");
@@ -34,7 +41,10 @@ async function planWithHomes(request: Partial<RenewRequest>) {
   const plan = await planWithoutUnwritable(
     facts,
     stores,
-    (from) => buildPlan(from, { ...renewRequest, ...request }, { toolVersion: "0", root: "/" }),
+    {
+      build: (from) => buildPlan(from, { ...renewRequest, ...request }, { toolVersion: "0", root: "/" }),
+      addStages: async (from): Promise<Plan> => (hasApiWork ? { ...from, stages: [] } : from),
+    },
     (found) => errors.push(...found),
   );
   store.close();
@@ -50,6 +60,15 @@ it.each([
   expect(plan.decisions).toContainEqual(expect.objectContaining({ slot: "m1/admin.conf", action: "renew" }));
   expect(findSkippedCertificates(plan).map(({ decision }) => decision.slot)).toEqual(skipped);
   expect(errors).toMatchObject([{ params: { unsafeDirectories } }]);
+});
+
+it("skips an outdated copy if only the API needs changes, and reports the failure if nothing does", async () => {
+  const staged = await planWithHomes({}, { isOutdated: true, hasApiWork: true });
+  await expect(preflightFiles(staged.plan, staged.stores)).resolves.toBeUndefined();
+  expect(staged.errors).toMatchObject([{ params: { unsafeDirectories } }]);
+
+  const { plan, stores } = await planWithHomes({}, { isOutdated: true });
+  await expect(preflightFiles(plan, stores)).rejects.toMatchObject({ params: { unsafeDirectories } });
 });
 
 it("stops before the first write if the original of such a copy was named", async () => {

@@ -213,8 +213,11 @@ describe("a worker's expired etcd client that cannot be renewed as usual", () =>
         await planWithoutUnwritable(
           facts,
           stores,
-          (from) =>
-            buildPlan(from, { ...renewRequest, all }, { ...frame, clusterInput: { ...many, live: [] } }),
+          {
+            build: (from) =>
+              buildPlan(from, { ...renewRequest, all }, { ...frame, clusterInput: { ...many, live: [] } }),
+            addStages: async (plan) => plan,
+          },
           (errors) => unwritable.push(...errors),
         ),
       );

@@ -122,16 +122,19 @@ export async function planFrom(snapshot: SnapshotWithFacts, choices: PlanChoices
   const request = withConfiguredValidity(choices.request, snapshot);
   const build = (from: Facts): Plan => buildPlan(from, request, frame, pairing);
   const unwritable: AppError[] = [];
+  const addStages = async (plan: Plan): Promise<Plan> => {
+    const { planStages } = await import("./plan-stages.ts");
+    return planStages(snapshot, plan, choices.isByHand === true);
+  };
   const plan =
     target.kind === "cluster"
       ? await withStores(nodes, (stores) =>
-          planWithoutUnwritable(facts, stores, build, (errors) => unwritable.push(...errors)),
+          planWithoutUnwritable(facts, stores, { build, addStages }, (errors) => unwritable.push(...errors)),
         )
       : build(facts);
   if (signed === undefined) refuseShortLifetimes(plan, toLifetimeContext(target, facts));
   choices.keys?.expectPlan(plan);
-  const { planStages } = await import("./plan-stages.ts");
-  return { plan: await planStages(snapshot, plan, choices.isByHand === true), unwritable };
+  return { plan: await addStages(plan), unwritable };
 }
 
 /** Unlike `--validity`, a configured lifetime that exceeds the CA's expiry date is shortened instead of being refused. */
@@ -208,15 +211,22 @@ export function buildFrame(snapshot: Snapshot, asked: PlanChoices): PlanFrame {
   return { toolVersion, root: "/", clusterInput: many };
 }
 
+interface Planner {
+  /** Plans the steps on the nodes. */
+  readonly build: (facts: Facts) => Plan;
+  /** Adds the changes in the Kubernetes API, if there are any. */
+  readonly addStages: (plan: Plan) => Promise<Plan>;
+}
+
 /**
  * Builds a plan that omits unlisted certificates and users' kubeconfigs whose files cannot be written. `onLeftOut` receives one error
- * per affected node. If the operator named such a certificate, or nothing else needs renewal, the certificate stays in the plan,
- * and applying the plan fails before the first write.
+ * per affected node. If the operator named such a certificate, or nothing else needs a change on the nodes or in the API, the
+ * certificate stays in the plan, and applying the plan fails before the first write.
  */
 export async function planWithoutUnwritable(
   facts: Facts,
   stores: Stores,
-  build: (facts: Facts) => Plan,
+  { build, addStages }: Planner,
   onLeftOut?: (errors: readonly AppError[]) => void,
 ): Promise<Plan> {
   const plan = build(facts);
@@ -230,7 +240,7 @@ export async function planWithoutUnwritable(
   for (const { slot, error } of failures.toReversed())
     slots.set(slot.slot.id, { ...slot, unwritable: error.params.cause });
   const rest = build({ ...facts, slots });
-  if (!hasChanges(rest)) return plan;
+  if (!hasChanges(rest) && !hasChanges(await addStages(rest))) return plan;
   onLeftOut?.(mergeByNode(failures));
   return rest;
 }
