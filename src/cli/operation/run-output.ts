@@ -14,6 +14,7 @@ import { suggestedPath } from "../../report/commands/cluster-file.ts";
 import { safeText } from "../../report/escape.ts";
 import { manualObject } from "../../report/manual-steps.ts";
 import { messagesFor } from "../../report/messages.ts";
+import { defaultProgramName } from "../../report/program-name.ts";
 import { localizeActions } from "../../report/text/action-text.ts";
 import { renderClosedError } from "../../report/text/error-text.ts";
 import { leftBehindLines } from "../../report/text/plans/left-behind-text.ts";
@@ -22,6 +23,7 @@ import { replacesExpired } from "../../report/text/plans/plan-summary.ts";
 import { describeUnverified } from "../../report/text/plans/unverified-text.ts";
 import { formatProgressLine, type ProgressLine } from "../../report/text/runs/events-text.ts";
 import { createShortProgress } from "../../report/text/runs/short-progress.ts";
+import { toolCommand } from "../../report/tool-command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { commandLine } from "../options/command-line.ts";
 import { parseWindow } from "../options/durations.ts";
@@ -231,7 +233,8 @@ export function reportRun(
     )
       printLine(
         messages.access.afterRenewal(
-          commandLine(["kubeconfig", "refresh"], ["-f", options.file ?? suggestedPath()]),
+          // Without sudo, which would select root's kubeconfig.
+          toolCommand(["-f", options.file ?? suggestedPath()], defaultProgramName)("kubeconfig refresh"),
         ),
       );
     if (target && isPreventableRecovery(plan) && lacksRenewalTimer(target)) printLine(messages.suggestTimer);

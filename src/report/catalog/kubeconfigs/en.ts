@@ -142,7 +142,7 @@ export const kubeconfigsWords = {
       message: ({ params }) =>
         params.isRotationOff
           ? `${params.path} embeds the kubelet's certificate, and the kubelet does not rotate certificates`
-          : `${params.path} embeds the kubelet's certificate, so certificate rotation does not update it (kubeadm before 1.17)`,
+          : `${params.path} embeds the kubelet's certificate, so certificate rotation does not update it`,
       actions: {
         "renew-with-others":
           "no separate action is needed: a renewal of the cluster includes this certificate",

@@ -120,7 +120,7 @@ export const kubeconfigsWords: Translation<typeof englishWords> = {
       message: ({ params }) =>
         params.isRotationOff
           ? `${params.path} 内嵌了 kubelet 证书，且 kubelet 未启用证书轮换`
-          : `${params.path} 直接内嵌了 kubelet 证书，kubelet 的自动轮换不会更新它（kubeadm 1.17 之前的做法）`,
+          : `${params.path} 直接内嵌了 kubelet 证书，kubelet 的自动轮换不会更新它`,
       actions: {
         "renew-with-others": "无需单独处理：集群续期时会包含该证书",
         "renew-once-expired": "如果 kubelet 的 kubeconfig 中内嵌的证书过期，请续期",

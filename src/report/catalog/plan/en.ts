@@ -268,7 +268,8 @@ export const plan = {
     columns: { nodes: "NODES", expires: "EXPIRES" },
     moreNodes: (names: string, count: number) => `${names} and ${count} more`,
     order: (steps: string) => `Order:     ${steps}`,
-    rolling: (nodes: string, hasLeader: boolean) => `${nodes}${hasLeader ? " (etcd leader last)" : ""}`,
+    rolling: (nodes: string, hasLeader: boolean) =>
+      `${nodes}${hasLeader ? " (except that the etcd leader goes last)" : ""}`,
     workers: "workers",
     details: `Add ${flags.verbose} to see every file, step and restart reason.`,
   },

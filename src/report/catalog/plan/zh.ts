@@ -246,7 +246,7 @@ export const plan: typeof english = {
     columns: { nodes: "节点", expires: "过期日期" },
     moreNodes: (names, count) => `${names} 及另外 ${count} 个`,
     order: (steps) => `顺序：    ${steps}`,
-    rolling: (nodes, hasLeader) => `${nodes}${hasLeader ? "（etcd leader 最后）" : ""}`,
+    rolling: (nodes, hasLeader) => `${nodes}${hasLeader ? "（但 etcd leader 排在最后）" : ""}`,
     workers: "工作节点",
     details: `加上 ${flags.verbose} 可查看每个文件、步骤和重启原因。`,
   },
