@@ -1,4 +1,6 @@
 // Finds the certificate that a copy was made from, by its key or by its subject and signature.
+import { findKubeconfigFile, isInUserHome } from "../../model/pki/kubeconfig-file.ts";
+import { hasReason } from "../../model/reason.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { commonName, parseName } from "../../pki/names.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
@@ -18,6 +20,7 @@ export interface Original {
 export function findOriginalSlot(facts: Facts, copy: SlotFacts): Original | null {
   if (copy.certificate.state !== "present") return null;
   const { leaf } = copy.certificate.value;
+  if (isOfUser(copy) && !holdsKey(copy, leaf)) return null;
   const candidates = copy.slot.copyOf.flatMap((id) => {
     const candidate = facts.slots.get(id);
     return candidate?.certificate.state === "present" ? [candidate] : [];
@@ -53,6 +56,24 @@ export function findUnreadableOriginal(facts: Facts, copy: SlotFacts): SlotFacts
     return isExpected && candidate.slot.expected.commonNames?.includes(name) === true ? [candidate] : [];
   });
   return hidden[0] ?? null;
+}
+
+/** Checks whether a copy may follow a lost original that has the same subject. Any user can create a certificate with that subject. */
+export function mayFollowLostOriginal(facts: Facts, copy: SlotFacts, leaf: Certificate): boolean {
+  return !isOfUser(copy) || (holdsKey(copy, leaf) && isSignedByClusterCa(facts, copy, leaf));
+}
+
+function isOfUser({ slot }: SlotFacts): boolean {
+  return isInUserHome(findKubeconfigFile(slot)?.path ?? "");
+}
+
+/**
+ * A copy receives the key of its original, and certificates are public, so a user has to hold the old key. The exception is facts
+ * that were collected without openssl, which do not describe any key.
+ */
+function holdsKey({ key }: SlotFacts, leaf: Certificate): boolean {
+  if (key.state === "unreadable") return hasReason(key.reason, "openssl-missing");
+  return key.state === "present" && isSamePublicKey(key.value.spkiDer, leaf.spkiDer);
 }
 
 function sameIdentity(facts: Facts, copy: SlotFacts, leaf: Certificate, other: Certificate): boolean {

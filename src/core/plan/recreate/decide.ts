@@ -1,5 +1,5 @@
 // Decides whether a missing or truncated certificate is recreated, and if not, why.
-import { findOriginalSlot } from "../../checks/certificates/originals.ts";
+import { findOriginalSlot, mayFollowLostOriginal } from "../../checks/certificates/originals.ts";
 import { isTruncatedLeaf } from "../../checks/certificates/truncated-certificate.ts";
 import {
   type AuthorityFacts,
@@ -107,12 +107,13 @@ export function originalSlot(facts: Facts, copy: SlotFacts): CertificateSlot | n
  */
 export function recreatedOriginal(facts: Facts, copy: SlotFacts): CertificateSlot | null {
   if (copy.certificate.state !== "present") return null;
-  const { subjectDer } = copy.certificate.value.leaf;
+  const { leaf } = copy.certificate.value;
   const found = copy.slot.copyOf.find((id) => {
     const candidate = facts.slots.get(id);
     if (!candidate || !isLost(candidate)) return false;
     const result = resolveMissingIdentity(facts, candidate);
-    return result.state === "known" && equalBytes(result.identity.subjectDer, subjectDer);
+    return result.state === "known" && equalBytes(result.identity.subjectDer, leaf.subjectDer);
   });
-  return found === undefined ? null : (facts.slots.get(found)?.slot ?? null);
+  if (found === undefined || !mayFollowLostOriginal(facts, copy, leaf)) return null;
+  return facts.slots.get(found)?.slot ?? null;
 }

@@ -13,6 +13,7 @@ import { listContentUsers } from "../../codec/content.ts";
 import { isLoopback } from "../../formats/hosts.ts";
 import { currentUser } from "../../formats/kubeconfig.ts";
 import { type Address, fileAddress, formatAddress } from "../../model/address.ts";
+import { isInUserHome } from "../../model/pki/kubeconfig-file.ts";
 import type { IssueStep } from "../../model/plan/certificate-step.ts";
 import type { Content, RenewRequest } from "../../model/plan/plan.ts";
 import { equalBytes } from "../../pki/der.ts";
@@ -201,12 +202,16 @@ export function findRecreatedUser(facts: Facts, slot: SlotFacts): string | null 
   return listContentUsers(content)[0] ?? null;
 }
 
-/** Returns the old kubeconfig as a base if it has one user and one cluster, and only its certificate and key need replacing. */
+/**
+ * Returns the old kubeconfig as a base if it has one user and one cluster, and only its certificate and key need replacing. A
+ * user's file is never a base, because it can name a credential plugin that root would then run.
+ */
 function baseOf(
   { old }: RecreatedIdentity,
   { signing }: AuthorityFacts,
 ): { readonly file: string; readonly user: string } | null {
   if (old === null || old.template.form !== "kubeconfig" || old.kubeconfig === null || !signing) return null;
+  if (isInUserHome(old.backup.address.path)) return null;
   const user = currentUser(old.kubeconfig);
   const [cluster] = old.kubeconfig.clusters;
   const hasSingleEntry = old.kubeconfig.users.length === 1 && old.kubeconfig.clusters.length === 1;
