@@ -363,6 +363,15 @@ describe("a control-plane node without any manifest", () => {
     );
   });
 
+  it.each([
+    ["the API server's certificate", ["pki/apiserver.crt", "pki/apiserver.key"]],
+    ["the kubeconfigs", ["pki/apiserver.crt", "admin.conf", "controller-manager.conf", "scheduler.conf"]],
+  ])("has all of them reported if a manual renewal has also removed %s", async (_, files) => {
+    const root = await moved("/root/m", "/var/lib/etcd");
+    for (const file of files) rmSync(join(root, "etc/kubernetes", file));
+    expect(await missingIn(root)).toEqual(components.map((name) => [name, `/root/m/${name}.yaml`]));
+  });
+
   it("is not given a manifest that every user can write", async () => {
     const root = await moved("/root/m", "/var/lib/etcd");
     chmodSync(join(root, "root/m/kube-apiserver.yaml"), 0o666);

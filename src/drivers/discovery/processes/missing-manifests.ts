@@ -115,8 +115,8 @@ async function findEtcdDependent(
 }
 
 /**
- * Returns the controller manager's or scheduler's manifest if the API server's certificate also exists here. If those manifests
- * are gone too, returns the profile's title for a node that has run a control plane. Otherwise null.
+ * Returns the controller manager's or scheduler's manifest if the API server's certificate or token key also exists here. If those
+ * manifests are gone too, returns the profile's title for a node that has run a control plane. Otherwise null.
  */
 async function findApiServerDependent(
   discovery: Discovery,
@@ -124,16 +124,19 @@ async function findApiServerDependent(
   manifest: string,
 ): Promise<string | null> {
   const { profile, pods, view } = discovery;
-  const certificate = await view.read(expandPathTemplate(discovery, "{pkiDir}/apiserver.crt"));
-  if (certificate.state === "absent") return null;
+  // A manual renewal removes the certificate, but keeps the token key.
+  const files = await Promise.all(
+    ["apiserver.crt", "sa.key"].map((name) => view.read(expandPathTemplate(discovery, `{pkiDir}/${name}`))),
+  );
+  if (files.every(({ state }) => state === "absent")) return null;
   const [first] = controllers.flatMap((name) => pods.get(name)?.manifest ?? []);
   if (first !== undefined) return first;
+  if (profile.processes === "units") return null;
+  // One sign alone may be a backup, or a node that has not been initialized yet. A manual renewal may have removed any one of them.
   const logins = await Promise.all(controllers.map((name) => hasKubeconfig(discovery, name)));
-  if (profile.processes === "units" || !logins.includes(true)) return null;
-  // Certificates and kubeconfigs alone may be a backup, or a node that has not been initialized yet.
+  const signs = [logins.includes(true), (await view.list(etcdData)) !== null].filter(Boolean).length;
   const hasRun =
-    (await view.list(etcdData)) !== null ||
-    (await searchForManifest(discovery, component, manifest)) !== null;
+    signs === 2 || (signs === 1 && (await searchForManifest(discovery, component, manifest)) !== null);
   return hasRun ? profile.title : null;
 }
 
@@ -147,12 +150,20 @@ async function hasKubeconfig(discovery: Discovery, component: string): Promise<b
 
 /**
  * Returns the API server's manifest if it is a static pod, and the kubeconfig of the controller manager or scheduler also exists
- * here. Otherwise null.
+ * here, or its manifest was moved away like the API server's. Otherwise null.
  */
-async function findControllerDependent(discovery: Discovery, component: string): Promise<string | null> {
+async function findControllerDependent(
+  discovery: Discovery,
+  component: string,
+  manifest: string,
+): Promise<string | null> {
   const apiServer = discovery.pods.get("kube-apiserver");
   if (apiServer === undefined || apiServer.unit !== undefined) return null;
-  return (await hasKubeconfig(discovery, component)) ? apiServer.manifest : null;
+  const isNeeded =
+    (await hasKubeconfig(discovery, component)) ||
+    ((await discovery.view.read(apiServer.manifest)).state === "absent" &&
+      (await searchForManifest(discovery, component, manifest)) !== null);
+  return isNeeded ? apiServer.manifest : null;
 }
 
 /** The directories in which operators or an interrupted restart may leave a manifest. Their subdirectories are searched too. */

@@ -140,7 +140,7 @@ export const preconditionsWords = {
         "accept-missing-members": (p: Texts<"option">) =>
           `only if the etcd members that are missing from the plan are being repaired at the same time, or have left the cluster, repeat the command with ${p.option}`,
         "add-nodes": (p: Texts<"nodes">) =>
-          `add these nodes to the cluster file, then repeat the same command: ${p.nodes}`,
+          `add these nodes to the cluster file, or restore etcd's manifest or unit on those that it already lists, then repeat the same command: ${p.nodes}`,
       },
     },
     "manifest-missing": {

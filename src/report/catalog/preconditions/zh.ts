@@ -124,7 +124,8 @@ export const preconditionsWords: Translation<typeof englishWords> = {
       actions: {
         "accept-missing-members": (p) =>
           `仅当计划之外的 etcd 成员正在同时修复或已离开集群时，才加上 ${p.option} 重新执行`,
-        "add-nodes": (p) => `请把这些节点加入集群文件，然后重新执行同一命令：${p.nodes}`,
+        "add-nodes": (p) =>
+          `请把这些节点加入集群文件（已列出的节点，请恢复其 etcd 的清单或 unit），然后重新执行同一命令：${p.nodes}`,
       },
     },
     "manifest-missing": {
