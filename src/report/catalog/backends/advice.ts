@@ -120,7 +120,8 @@ export const backendsAdvice = {
     "backend-pod-stale": ({ params, tool }) => adviseRepair(params, false, tool),
     "backend-call-failed": ({ params, tool }) => [
       ...when(
-        params.certificate !== "unknown" && params.target.kind === "apiservice",
+        // With a cluster file, that certificate has just been checked.
+        params.certificate !== "unknown" && params.target.kind === "apiservice" && !tool.isCluster,
         onControlPlane(run("backend-front-proxy", remoteTool("verify"))),
       ),
       ...when(params.certificate === "unknown" && params.workloads.length > 0, note("backend-allow-probes")),
