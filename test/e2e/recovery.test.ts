@@ -1,5 +1,6 @@
 // The advice leads to a healthy cluster from every state of expiry.
 import { copyFileSync, truncateSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { needs } from "../support/prerequisites.ts";
 import { startCluster } from "./cluster/cluster.ts";
@@ -86,6 +87,27 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
       // Without --yes, a second question asks to confirm the recreated files.
       await cluster.exec("m3", `${enter} && perennial renew -f cluster.yaml --yes`);
 
+      await cluster.prove();
+    },
+  );
+
+  it(
+    "with expired CAs and rebooted, with manifests and a certificate moved away: the advice also restarts the workloads",
+    onAllPlatforms,
+    async () => {
+      const cluster = await getCluster();
+      const createdBefore = Date.now();
+      await cluster.expire("-ca", "-reboot");
+      await cluster.exec(
+        "m2",
+        "cd /etc/kubernetes && mkdir off && mv manifests/*.yaml off/ && mv pki/apiserver.* /root/",
+      );
+      // Before Kubernetes 1.25, a pod that is younger than the backdated CA cannot be told from one that has the new CA.
+      await sleep(Math.max(0, createdBefore + 5 * 60_000 - Date.now()));
+
+      const steps = transcript(await followAdvice(cluster, "m1"));
+
+      expect(steps).toContain("deployment/clients/client");
       await cluster.prove();
     },
   );

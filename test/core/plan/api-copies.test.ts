@@ -265,6 +265,28 @@ describe("a pod that holds the old CA", () => {
     expect(decide({}, { oldCa: "all" }, young, [], [published]) !== undefined).toBe(isAffected);
   });
 
+  it.each([
+    ["affected if its container started during the recovery", 10, null, true],
+    ["not affected if its container started much later", 90, null, false],
+    ["not affected if the API records a write before that start", 10, 6, false],
+  ])("and is older than an earlier renewal is %s", (_, startedAfter, writtenAfter, isAffected) => {
+    const ca = toSource("ca", made.ca);
+    const after = (minutes: number): number => ca.certificate.notBefore + minutes * 60_000;
+    const createdAt = after(-60);
+    const pod = { ...parsePod({}), createdAt, mountsCa: true, caLoadedAt: after(startedAfter) };
+    const published = [{ namespace: "", pem: "", createdAt, writtenAt: writtenAfter && after(writtenAfter) }];
+
+    const found = selectWorkloads({
+      rule: { oldCa: "all", named: [] },
+      sources: { authorities: [ca], leaves: [] },
+      copies: [],
+      running: { pods: [pod], published, loopbacks: new Map() },
+      at: now,
+    });
+
+    expect(found.length > 0).toBe(isAffected);
+  });
+
   it("is not restarted before its namespace has the new certificate", () => {
     const object = {
       group: "",

@@ -135,14 +135,22 @@ export function selectWorkloads(input: WorkloadInput): readonly FoundWorkload[] 
   });
 }
 
+/**
+ * How long after its `notBefore` a CA certificate may have reached the pods, if the API does not record it. A recovery starts the
+ * kubelets, and so the containers, before the controller manager publishes the certificate.
+ */
+const publishingDelayMs = 60 * 60_000;
+
 function mayHoldOldCa(pod: Pod, ca: CopySource, published: PublishedCa | undefined, at: number): boolean {
   if (isPending(ca)) return true;
   const earliest = availableSince(ca.certificate, published);
   // Before Kubernetes 1.25, the API does not record when a value changed. The run that renews the CA has just waited for that change.
-  const since = ca.replaces !== undefined && earliest === ca.certificate.notBefore ? at : earliest;
+  const isRecorded = earliest !== ca.certificate.notBefore;
+  const since = ca.replaces !== undefined && !isRecorded ? at : earliest;
   if (pod.createdAt >= since) return false;
   // In the run that renews the CA, a container that is not running may be failing because of the old one.
-  return pod.caLoadedAt === null ? ca.replaces !== undefined : pod.caLoadedAt < since + volumeDelayMs;
+  if (pod.caLoadedAt === null) return ca.replaces !== undefined;
+  return pod.caLoadedAt < since + (isRecorded ? volumeDelayMs : publishingDelayMs);
 }
 
 export function decideRestart(
