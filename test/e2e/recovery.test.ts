@@ -1,6 +1,5 @@
 // The advice leads to a healthy cluster from every state of expiry.
 import { copyFileSync, truncateSync } from "node:fs";
-import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { needs } from "../support/prerequisites.ts";
 import { startCluster } from "./cluster/cluster.ts";
@@ -96,14 +95,11 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     onAllPlatforms,
     async () => {
       const cluster = await getCluster();
-      const createdBefore = Date.now();
       await cluster.expire("-ca", "-reboot");
       await cluster.exec(
         "m2",
         "cd /etc/kubernetes && mkdir off && mv manifests/*.yaml off/ && mv pki/apiserver.* /root/",
       );
-      // Before Kubernetes 1.25, a pod that is younger than the backdated CA cannot be told from one that has the new CA.
-      await sleep(Math.max(0, createdBefore + 5 * 60_000 - Date.now()));
 
       const steps = transcript(await followAdvice(cluster, "m1"));
 

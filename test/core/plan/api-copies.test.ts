@@ -266,14 +266,21 @@ describe("a pod that holds the old CA", () => {
   });
 
   it.each([
-    ["affected if its container started during the recovery", 10, null, true],
-    ["not affected if its container started much later", 90, null, false],
-    ["not affected if the API records a write before that start", 10, 6, false],
-  ])("and is older than an earlier renewal is %s", (_, startedAfter, writtenAfter, isAffected) => {
+    ["affected if its container started during the recovery", -60, 10, null, true],
+    ["affected if it was created while the CA is backdated", 4, 4, null, true],
+    ["not affected if it was created after the CA was issued", 6, 6, null, false],
+    ["not affected if its container started much later", -60, 90, null, false],
+    ["not affected if the API records a write before that start", -60, 10, 6, false],
+  ])("after an earlier renewal is %s", (_, createdAfter, startedAfter, writtenAfter, isAffected) => {
     const ca = toSource("ca", made.ca);
     const after = (minutes: number): number => ca.certificate.notBefore + minutes * 60_000;
     const createdAt = after(-60);
-    const pod = { ...parsePod({}), createdAt, mountsCa: true, caLoadedAt: after(startedAfter) };
+    const pod = {
+      ...parsePod({}),
+      createdAt: after(createdAfter),
+      mountsCa: true,
+      caLoadedAt: after(startedAfter),
+    };
     const published = [{ namespace: "", pem: "", createdAt, writtenAt: writtenAfter && after(writtenAfter) }];
 
     const found = selectWorkloads({

@@ -8,6 +8,7 @@ import { type Pod, volumeDelayMs } from "../../model/cluster/pod.ts";
 import { groupByWorkload } from "../../model/cluster/workload.ts";
 import type { PublishedCa } from "../../model/pki/ca-copies.ts";
 import type { CopyRule, StaleCopy, StaleWorkload, WorkloadRule } from "../../model/plan/stage.ts";
+import { backdateMs } from "../access/signing-limits.ts";
 import {
   changedFields,
   isPending,
@@ -146,11 +147,19 @@ function mayHoldOldCa(pod: Pod, ca: CopySource, published: PublishedCa | undefin
   const earliest = availableSince(ca.certificate, published);
   // Before Kubernetes 1.25, the API does not record when a value changed. The run that renews the CA has just waited for that change.
   const isRecorded = earliest !== ca.certificate.notBefore;
-  const since = ca.replaces !== undefined && !isRecorded ? at : earliest;
+  const since = isRecorded ? earliest : ca.replaces === undefined ? estimateIssueTime(ca, published) : at;
   if (pod.createdAt >= since) return false;
   // In the run that renews the CA, a container that is not running may be failing because of the old one.
   if (pod.caLoadedAt === null) return ca.replaces !== undefined;
   return pod.caLoadedAt < since + (isRecorded ? volumeDelayMs : publishingDelayMs);
+}
+
+/** A certificate that is newer than its ConfigMap is a renewed one, which Perennial has backdated. */
+function estimateIssueTime(
+  { certificate: { notBefore } }: CopySource,
+  published: PublishedCa | undefined,
+): number {
+  return published !== undefined && notBefore > published.createdAt ? notBefore + backdateMs : notBefore;
 }
 
 export function decideRestart(
