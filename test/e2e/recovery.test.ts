@@ -101,9 +101,13 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
         "cd /etc/kubernetes && mkdir off && mv manifests/*.yaml off/ && mv pki/apiserver.* /root/",
       );
 
-      const steps = transcript(await followAdvice(cluster, "m1"));
+      // The recreated certificate adds a second question.
+      const first =
+        "perennial init && perennial renew --ca ca --ca etcd-ca --ca front-proxy-ca -f cluster.yaml --yes";
+      const steps = transcript(await followAdvice(cluster, "m1", { first }));
 
-      expect(steps).toContain("deployment/clients/client");
+      expect(steps).not.toContain("These problems remain");
+      expect(steps).toContain("3 workloads restarted");
       await cluster.prove();
     },
   );

@@ -20,6 +20,7 @@ import { isFixedByRenewal } from "../../../src/core/checks/fixed-by-renewal.ts";
 import { parseRunning } from "../../../src/core/formats/running-commands.ts";
 import type { CheckResult } from "../../../src/core/model/checks/check.ts";
 import type { ConfiguredProcess, RunningCommand } from "../../../src/core/model/cluster/processes.ts";
+import { buildPlan } from "../../../src/core/plan/renew/build.ts";
 import { running as runningScript } from "../../../src/core/shell/shell.gen.ts";
 import { listRunningCommands } from "../../../src/drivers/runtime/running-commands.ts";
 import { renderFindingGroups } from "../../../src/report/text/checks/finding-text.ts";
@@ -36,7 +37,9 @@ import {
   today,
 } from "../../support/control-plane.ts";
 import { freshFolder } from "../../support/fixtures.ts";
+import { fakeLiveScan } from "../../support/live-facts.ts";
 import { needs } from "../../support/prerequisites.ts";
+import { renewRequest } from "../../support/renew-request.ts";
 import { gatherLive } from "../../support/snapshots.ts";
 
 const afterTheEnd = issuedAt + 366 * day;
@@ -366,11 +369,20 @@ describe("a control-plane node without any manifest", () => {
   it.each([
     ["the API server's certificate", ["pki/apiserver.crt", "pki/apiserver.key"]],
     ["the kubeconfigs", ["pki/apiserver.crt", "admin.conf", "controller-manager.conf", "scheduler.conf"]],
-  ])("has all of them reported if a manual renewal has also removed %s", async (_, files) => {
-    const root = await moved("/root/m", "/var/lib/etcd");
-    for (const file of files) rmSync(join(root, "etc/kubernetes", file));
-    expect(await missingIn(root)).toEqual(components.map((name) => [name, `/root/m/${name}.yaml`]));
-  });
+  ])(
+    "has all of them reported, and its files recreated, if a manual renewal has also removed %s",
+    async (_, files) => {
+      const root = await moved("/root/m", "/var/lib/etcd");
+      for (const file of files) rmSync(join(root, "etc/kubernetes", file));
+      expect(await missingIn(root)).toEqual(components.map((name) => [name, `/root/m/${name}.yaml`]));
+
+      const { facts } = await fakeLiveScan(root, today, "m1");
+      const { guards } = buildPlan(facts, renewRequest, { toolVersion: "0", root: "/" });
+      expect(guards.flatMap(({ use, address }) => (use === "written" ? address : []))).toEqual(
+        expect.arrayContaining(files.map((file) => `file:m1:/etc/kubernetes/${file}`)),
+      );
+    },
+  );
 
   it("is not given a manifest that every user can write", async () => {
     const root = await moved("/root/m", "/var/lib/etcd");

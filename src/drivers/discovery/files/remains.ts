@@ -15,6 +15,7 @@ import type { Profile } from "../../../core/profile/profile.ts";
 import type { NodeView } from "../../../engine/ports/node-view.ts";
 import { type Discovery, flagValue, expandPathTemplate } from "../context.ts";
 import { openDiscovery } from "../node.ts";
+import { withRestoredManifests } from "../processes/missing-manifests.ts";
 import { readPods } from "../processes/static-pods.ts";
 import { findBackupLocations, type BackupLocations } from "./backup-locations.ts";
 import { applyKubeletDirectories, readKubelet } from "./kubelet-files.ts";
@@ -31,8 +32,9 @@ export async function discoverRemains(
   params: Readonly<Record<string, string>>,
   { inventory, slots }: Facts,
 ): Promise<RecreationSources> {
-  const { discovery, domain } = await openRemainsDiscovery(view, profile, params);
+  const { discovery: opened, domain } = await openRemainsDiscovery(view, profile, params);
   const node = inventory.nodes.find(({ node: name }) => name === view.node);
+  const discovery = await withRestoredManifests(opened, node?.missingManifests);
   // Only a kubelet set up by kubeadm uses this bootstrap file.
   const bootstrap = profile.processes === "units" ? undefined : profile.kubelet.bootstrap;
   const isBootstrapMissing = await missingPath(discovery, bootstrap);
