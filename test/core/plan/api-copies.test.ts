@@ -281,7 +281,10 @@ describe("a pod that holds the old CA", () => {
       mountsCa: true,
       caLoadedAt: after(startedAfter),
     };
-    const published = [{ namespace: "", pem: "", createdAt, writtenAt: writtenAfter && after(writtenAfter) }];
+    const published = [
+      { namespace: "kube-system", pem: "", createdAt, writtenAt: null },
+      { namespace: "", pem: "", createdAt: pod.createdAt, writtenAt: writtenAfter && after(writtenAfter) },
+    ];
 
     const found = selectWorkloads({
       rule: { oldCa: "all", named: [] },

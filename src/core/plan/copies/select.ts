@@ -102,12 +102,15 @@ export function selectWorkloads(input: WorkloadInput): readonly FoundWorkload[] 
   const late =
     ca === undefined || isPending(ca) ? [] : copies.filter((one) => isUnpublished(one, clusterCaName));
   const published = new Map(running.published.map((one) => [one.namespace, one]));
+  // Before Kubernetes 1.25, the API does not record when a value changed. The run that renews the CA has just waited for that change.
+  const replacedAt =
+    ca === undefined || ca.replaces !== undefined ? at : estimateIssueTime(ca, running.published);
   return groupByWorkload(running.pods).flatMap(({ workload, pods }): readonly FoundWorkload[] => {
     const unpublished = late.find(({ object }) => object.namespace === workload.namespace);
     const hasOldCa = (pod: Pod): boolean =>
       ca !== undefined &&
       pod.mountsCa &&
-      (unpublished !== undefined || mayHoldOldCa(pod, ca, published.get(workload.namespace), at));
+      (unpublished !== undefined || mayHoldOldCa(pod, ca, published.get(workload.namespace), replacedAt));
     const isNamed = isNamedWorkload(workload, rule.named);
     const stale = pods.filter(
       (pod) =>
@@ -142,24 +145,28 @@ export function selectWorkloads(input: WorkloadInput): readonly FoundWorkload[] 
  */
 const publishingDelayMs = 60 * 60_000;
 
-function mayHoldOldCa(pod: Pod, ca: CopySource, published: PublishedCa | undefined, at: number): boolean {
+function mayHoldOldCa(
+  pod: Pod,
+  ca: CopySource,
+  published: PublishedCa | undefined,
+  replacedAt: number,
+): boolean {
   if (isPending(ca)) return true;
   const earliest = availableSince(ca.certificate, published);
-  // Before Kubernetes 1.25, the API does not record when a value changed. The run that renews the CA has just waited for that change.
   const isRecorded = earliest !== ca.certificate.notBefore;
-  const since = isRecorded ? earliest : ca.replaces === undefined ? estimateIssueTime(ca, published) : at;
+  const since = isRecorded ? earliest : replacedAt;
   if (pod.createdAt >= since) return false;
   // In the run that renews the CA, a container that is not running may be failing because of the old one.
   if (pod.caLoadedAt === null) return ca.replaces !== undefined;
   return pod.caLoadedAt < since + (isRecorded ? volumeDelayMs : publishingDelayMs);
 }
 
-/** A certificate that is newer than its ConfigMap is a renewed one, which Perennial has backdated. */
+/** A certificate that is newer than the oldest of its ConfigMaps is a renewed one, which Perennial has backdated. */
 function estimateIssueTime(
   { certificate: { notBefore } }: CopySource,
-  published: PublishedCa | undefined,
+  published: readonly PublishedCa[],
 ): number {
-  return published !== undefined && notBefore > published.createdAt ? notBefore + backdateMs : notBefore;
+  return published.some(({ createdAt }) => createdAt < notBefore) ? notBefore + backdateMs : notBefore;
 }
 
 export function decideRestart(
