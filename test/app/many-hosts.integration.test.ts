@@ -97,17 +97,19 @@ describe("a host accessed through a shell", () => {
   afterAll(() => host.close());
 
   it("is scanned with one script and gives the same result as a local scan", async () => {
+    // The shared tree lacks etcd's manifest, and the search for that takes more scripts.
+    const root = fixture("kubeadm-ha-expired/m1");
     const node = {
       root: "/",
-      nodeName: "n1",
+      nodeName: "m1",
       openStore: (name: string) => ({
-        ...openRemoteFileStore({ host, root: tree, node: name }),
+        ...openRemoteFileStore({ host, root, node: name }),
         close: () => {},
       }),
     };
     const far = await gather({ ...node, isRemote: true }, choice, today);
     expect(host.scripts).toHaveLength(1);
-    const local = { ...node, openStore: (name: string) => openFileStore({ root: tree, node: name }) };
+    const local = { ...node, openStore: (name: string) => openFileStore({ root, node: name }) };
     expect(far).toEqual(await gather(local, choice, today));
   });
 });
