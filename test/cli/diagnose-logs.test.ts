@@ -21,6 +21,19 @@ describe("a pasted log", () => {
     expect(answer.next.command).toBe(`perennial init --root ${root}`);
   });
 
+  it("is no evidence against other certificates with the expiry date of a kubelet's renewed one", async () => {
+    const root = fixture("kubeadm-ha-expired/m2");
+    await runCli(["renew", "kubelet.conf", "--yes", "--root", root]);
+
+    const answer = await diagnosed(
+      root,
+      "Dec 18 17:33:58 m2 kubelet[15599]: E1218 17:33:58.436269   15599 bootstrap.go:265] part of the existing bootstrap client certificate is expired: 2025-11-01 00:00:00 +0000 UTC",
+    );
+
+    expect(causes(answer)).toEqual(["certificate-expired confirmed"]);
+    expect(JSON.stringify(answer.diagnoses)).not.toContain("same-date");
+  });
+
   it("is attributed to the member that presents another member's certificate", async () => {
     const answer = await diagnosed(
       fixture("kubeadm-valid/m1"),

@@ -103,8 +103,11 @@ function namedSlots(symptom: Symptom, node: NodeKnowledge): readonly Named[] {
   const sameExpiry = all.filter((slot) => storedLeaf(slot)?.notAfter === notAfter);
   // Certificates issued in the same second expire in the same second, so the rest of the line decides among them.
   const names = findCandidateSlotNames(symptom);
-  const relevant = slotsNamed(node, names ?? []).filter((slot) => sameExpiry.includes(slot));
-  return (relevant.length > 0 ? relevant : sameExpiry).map((slot) => ({
+  const byRole = slotsNamed(node, names ?? []);
+  const relevant = byRole.filter((slot) => sameExpiry.includes(slot));
+  // A program that reports its own certificate does not mean another one, even if its own has been renewed since.
+  const isOwn = params.side === "own" && byRole.length > 0;
+  return (relevant.length > 0 || isOwn ? relevant : sameExpiry).map((slot) => ({
     slot,
     evidence: [{ code: "same-date", name: slot.slot.name, notAfter }],
   }));
