@@ -16,6 +16,7 @@ import { catalogPattern, multilineRegex } from "../support/catalog-patterns.ts";
 import { type CliResult, runCli, spawnCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
 import { asDialled, clusterSession, fakeRemotePlace } from "../support/sessions.ts";
+import { localShell } from "../support/type-advice.ts";
 
 const names = ["m1", "m2", "m3"] as const;
 
@@ -227,6 +228,22 @@ describe("a run that can be neither resumed nor rolled back", () => {
       );
     },
   );
+
+  it("is closed by the last line of resume if one of its nodes is lost", async () => {
+    const scene = setUp();
+    await interruptRun(scene, "run.after-swap:7");
+    const whole = readFileSync(scene.file, "utf8");
+    writeFileSync(scene.file, whole.replace(/- \{name: m3.*/, "- {name: m3, ssh: 127.0.0.9:1}"));
+    const where = ["-f", scene.file, "--state-dir", scene.of("first")];
+
+    const { code, err } = await runCli(["resume", ...where]);
+
+    expect(code, err).toBe(1);
+    const [, close = "", check = ""] = /: (perennial runs close .*) && (.*)\n$/.exec(err) ?? [];
+    const type = localShell();
+    expect((await type(close)).out).toMatch(catalogPattern(cliEn.closed));
+    expect((await type(check)).out).toContain("add --skip-unreachable");
+  });
 
   it.each([
     ["is unreachable", "- {name: m3, ssh: 127.0.0.9:1}"],

@@ -465,6 +465,8 @@ export interface ErrorParams {
     readonly host: string;
     readonly reason: HostFault;
     readonly detail: Reason;
+    /** The unfinished run that cannot continue without this host. */
+    readonly openRun?: string;
   };
   /** The host lacks programs that this tool needs, such as `sh`. */
   "host-unfit": { readonly host: string; readonly missing: readonly string[]; readonly detail: Reason };

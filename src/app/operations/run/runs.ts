@@ -91,11 +91,11 @@ export async function resume(
   const { plan, view } = found;
   const id = view.run;
   refuseOtherTarget(target, plan);
-  await refuseStrandedRun(target, { run: id, plan, view });
-  await refuseDamagedStage(target, { plan, view }, options.ignored);
-  // A rollback does not depend on the clock.
-  const overruled = view.state === "rolling-back" ? [] : await checkClockForRun(target, plan, options);
   try {
+    await refuseStrandedRun(target, { run: id, plan, view });
+    await refuseDamagedStage(target, { plan, view }, options.ignored);
+    // A rollback does not depend on the clock.
+    const overruled = view.state === "rolling-back" ? [] : await checkClockForRun(target, plan, options);
     const result = await withPlan(target, plan, async (ports) => {
       await refuseCopiesOfPlan(target, plan, view.state === "rolling-back" ? "back" : "forward");
       return resumeRun(ports, id, { ...options, overruled });
@@ -104,6 +104,8 @@ export async function resume(
   } catch (error) {
     // Another operator has finished the run in the meantime.
     if (run === null && isAppError(error, "run-not-open")) return null;
+    if (isAppError(error, "host-unreachable"))
+      throw new AppError(error.code, { ...error.params, openRun: id }, { cause: error.cause });
     throw error;
   }
 }

@@ -5,7 +5,7 @@ import { shellQuote } from "../../shell.ts";
 import { asSshUser, isUnderSudo } from "../../sudo.ts";
 import { plainTool } from "../../tool-command.ts";
 import { type Action, note, run, when } from "../action.ts";
-import { listRuns } from "../common/advice.ts";
+import { closeAndCheck, listRuns } from "../common/advice.ts";
 import type { TopicAdvice } from "../subject.ts";
 
 type Connection = ManualSshArgs & { readonly host: string };
@@ -68,7 +68,12 @@ export const hostsAdvice = {
         note("ask-ssh-password", { option: flags.askPass }),
       ),
     ],
-    "host-unreachable": (params) => [connectByHand(params)],
+    "host-unreachable": (params, tool) => [
+      connectByHand(params),
+      ...(params.openRun === undefined
+        ? []
+        : [run("resume-when-reachable", tool("resume")), closeAndCheck(params.openRun, tool)]),
+    ],
     "host-unfit": () => [
       note("host-requirements"),
       run("renew-mounted", plainTool(`renew ${flags.root} DIR`)),

@@ -48,6 +48,9 @@ export const hostsWords = {
     "host-unreachable": {
       meaning: "The SSH connection to the host failed.",
       message: (p) => `failed to connect to ${p.host}: ${reasons[faultReasons[p.reason]]} (${p.detail})`,
+      actions: {
+        "resume-when-reachable": "the run needs this node; when it is reachable again, resume the run",
+      },
     },
     "host-unfit": {
       meaning: "The host lacks a required program, such as `sh`.",

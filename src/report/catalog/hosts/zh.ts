@@ -43,6 +43,7 @@ export const hostsWords: Translation<typeof englishWords> = {
     "host-unreachable": {
       meaning: "无法通过 SSH 连接主机。",
       message: (p) => `无法连接 ${p.host}：${reasons[faultReasons[p.reason]]}（${p.detail}）`,
+      actions: { "resume-when-reachable": "该运行需要此节点；节点恢复连接后，继续该运行" },
     },
     "host-unfit": {
       meaning: "主机缺少必需的程序（例如 `sh`）。",
