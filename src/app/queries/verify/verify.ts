@@ -118,6 +118,7 @@ function evaluateHealth(
       node: api.sweep.node,
       path: api.admins.get(api.sweep.node)?.path,
       at: facts.at,
+      live,
     }),
     // If the API is down, `sweepCluster` has already reported that.
     ...(copies.isUnreached && !hasListedNodes(api.sweep.answer)

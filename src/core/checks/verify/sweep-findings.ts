@@ -1,12 +1,14 @@
 // Converts what the API reports about nodes, pods and logs into findings.
 import { fileAddress } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
-import type { ObservationResult, ClusterScan } from "../../model/checks/verification.ts";
+import type { ObservationResult, ClusterScan, ScannedLog } from "../../model/checks/verification.ts";
+import type { Container, LiveFacts } from "../../model/cluster/live.ts";
 import type { Workload } from "../../model/cluster/workload.ts";
 import { dayMs } from "../../model/duration.ts";
 import { isFailure } from "../../model/observation.ts";
 import type { Reason } from "../../model/reason.ts";
 import { createFindingFactory } from "../finding-factory.ts";
+import { findConsumerKind } from "../nodes/consumers.ts";
 import { classifyFailure } from "./stopped-failures.ts";
 
 /** The kubeconfig that was used to query the API, and the node that has it. */
@@ -41,6 +43,8 @@ declare module "../../model/checks/finding.ts" {
       readonly line: string;
       /** Set if the failure has stopped, or may still stop because the control plane has just started. */
       readonly state?: "stopped" | "settling";
+      /** The running container of a scheduler or controller manager. These read their kubeconfig once, and are safe to restart. */
+      readonly running?: Container;
     };
     /** Part of the cluster-wide check failed, so problems in that part may have been missed. `path` is the kubeconfig that was used. */
     "sweep-incomplete": {
@@ -67,7 +71,7 @@ interface QueriedNode {
 /** Returns the findings about the cluster's nodes, pods, logs and API backends. `at` is the time of the check in ms. */
 export function sweepFindings(
   sweep: ObservationResult<ClusterScan>,
-  { at, ...asker }: QueriedNode & { readonly at: number },
+  { at, live = [], ...asker }: QueriedNode & { readonly at: number; readonly live?: readonly LiveFacts[] },
 ): readonly AnyFinding[] {
   if (sweep.state === "skipped") return [];
   if (isFailure(sweep)) return [incomplete(asker, "nodes", sweep)];
@@ -93,12 +97,14 @@ export function sweepFindings(
       const { pod, container, count, line } = log;
       const state = classifyFailure(log, sweep.value, at);
       const severity = state === "failing" ? "warning" : "info";
+      const running = findRestartable(live, log);
       return findingFactoryFor(log.node, pod)("log-unauthorized", severity, {
         pod,
         container,
         count,
         line,
         ...(state !== "failing" && { state }),
+        ...(running && { running }),
         ...sourceParams,
       });
     }),
@@ -112,6 +118,11 @@ export function sweepFindings(
     ...failed(asker, "logs", logs),
     ...failed(asker, "apiservices", apiBackends),
   ];
+}
+
+function findRestartable(live: readonly LiveFacts[], { node, container }: ScannedLog): Container | undefined {
+  if (findConsumerKind(container)?.usesLeaderElection !== true) return undefined;
+  return live.find(({ inventory }) => inventory.node === node)?.processes.get(container)?.container;
 }
 
 function failed(

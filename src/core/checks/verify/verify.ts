@@ -101,7 +101,7 @@ export function verify(facts: Facts, running: RunningState): readonly AnyFinding
           }),
         ]
       : []),
-    ...sweepFindings(running.sweep, { node, at: facts.at }),
+    ...sweepFindings(running.sweep, { node, at: facts.at, live: [running.live] }),
   ];
 }
 

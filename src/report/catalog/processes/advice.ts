@@ -101,6 +101,9 @@ export const processesAdvice = {
               ? note("static-pod")
               : shell("restart-rejected-pod", deletePod(params)),
             explainPodLog(params),
+            ...(params.running && isMirror(params.pod, node)
+              ? [shell("stop-rejected-container", stopCommand(params.running))]
+              : []),
           ],
     "sweep-incomplete": ({ params }) => [
       params.resource === "globalCluster"

@@ -123,6 +123,8 @@ export const processesWords = {
           "the control plane has just started, and pods can take two minutes to replace tokens that expired during an outage; verify again after that",
         "errors-stopped": "the errors have stopped, so no action is needed",
         "static-pod": "the pod is a static pod: deleting it through the API does not restart it",
+        "stop-rejected-container":
+          "the process may still use a kubeconfig that has since been replaced; stop its container, so that the kubelet restarts it",
         "restart-rejected-pod":
           "if the pod still logs authentication errors after two minutes, the pod is using an old CA or token; restart the pod",
       },

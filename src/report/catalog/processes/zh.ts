@@ -119,6 +119,8 @@ export const processesWords: Translation<typeof englishWords> = {
           "控制平面刚刚启动，Pod 更换故障期间过期的令牌最多需要两分钟；请在此之后再次验证",
         "errors-stopped": "错误已不再出现，无需操作",
         "static-pod": "该 Pod 是静态 Pod：通过 API 删除它不会触发重启",
+        "stop-rejected-container":
+          "该进程可能仍在使用已被替换的 kubeconfig；请停止其容器，kubelet 会重新启动它",
         "restart-rejected-pod":
           "如果两分钟后 Pod 日志中仍有认证错误，说明该 Pod 持有旧的 CA 或令牌；请重启它",
       },

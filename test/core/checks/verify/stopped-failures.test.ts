@@ -3,6 +3,8 @@ import { expect, it } from "vitest";
 import { sweepProofs } from "../../../../src/core/checks/verify/proofs.ts";
 import { sweepFindings } from "../../../../src/core/checks/verify/sweep-findings.ts";
 import type { ClusterScan } from "../../../../src/core/model/checks/verification.ts";
+import type { LiveFacts } from "../../../../src/core/model/cluster/live.ts";
+import { renderFinding } from "../../../../src/report/text/checks/finding-text.ts";
 
 const at = Date.parse("2026-03-01T10:00:00Z");
 const container = { pod: "kube-system/metrics", container: "main", node: "w1" };
@@ -60,3 +62,31 @@ it.each([
     expect(sweepProofs(sweep, at).find(({ kind }) => kind === "logs")).toMatchObject({ outcome });
   },
 );
+
+it.each([
+  { name: "kube-controller-manager", isStopped: true },
+  { name: "etcd", isStopped: false },
+])("advises stopping the container of $name, which is rejected: $isStopped", ({ name, isStopped }) => {
+  const log = { pod: `kube-system/${name}-m3`, container: name, node: "m3" };
+  const value: ClusterScan = {
+    nodes: { state: "seen", value: [] },
+    containers: { state: "seen", value: [] },
+    logs: { state: "seen", value: [{ ...log, count: 9, line: "Unauthorized", loggedAt: at }] },
+    logsRead: 1,
+    apiBackends: { state: "skipped" },
+  };
+  const live = ["m1", "m3"].map(
+    (node) =>
+      ({
+        inventory: { node },
+        processes: new Map([
+          [name, { container: { through: "docker /run/docker.sock", name, id: `on-${node}` } }],
+        ]),
+      }) as unknown as LiveFacts,
+  );
+
+  const [finding] = sweepFindings({ state: "seen", value }, { node: "m1", at, live });
+
+  const { next } = renderFinding(finding!, { at, nodes: [], root: "/", targetArgs: [] }, "en");
+  expect(/stop .*on-m3/.test(next.at(-1) ?? "")).toBe(isStopped);
+});
