@@ -112,6 +112,24 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     },
   );
 
+  it("expired and rebooted, with one container runtime stopped: the plan is refused until it runs", async () => {
+    const cluster = await getCluster();
+    await cluster.expire("-reboot");
+    await cluster.exec("m3", "systemctl stop containerd");
+    const enter = enterNewDirectory();
+    await cluster.exec("m1", `${enter} && perennial init`);
+
+    const refused = await cluster.ssh("m1", `${enter} && perennial renew -f cluster.yaml --yes`);
+
+    expect(refused.code).toBe(4);
+    expect(refused.err).toMatch(/failed to check m3\/etcd.*containerd/);
+    const [, list = "false"] = /^hint: on m3: .*: (systemctl .*)/m.exec(refused.err) ?? [];
+    expect(await cluster.exec("m3", list)).toMatch(/containerd.*inactive/);
+    await cluster.exec("m3", "systemctl start containerd");
+    await cluster.exec("m1", `${enter} && perennial renew -f cluster.yaml --yes`);
+    await cluster.prove();
+  });
+
   it("expired and rebooted, with manifests moved away and an API server that fails: the worker is not left to be evicted", async () => {
     const cluster = await getCluster();
     const manifests = "/etc/kubernetes/manifests";

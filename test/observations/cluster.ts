@@ -48,6 +48,8 @@ export interface ClusterState {
   readonly ageDays?: number;
   /** The nodes on which etcd is stopped. */
   readonly stopped?: readonly string[];
+  /** The nodes on which the kubelet is stopped. */
+  readonly withoutKubelet?: readonly string[];
   /** The files below /etc/kubernetes/pki that no node has. */
   readonly without?: readonly string[];
   /** Registers a worker, which the cluster file lists or omits. */
@@ -68,7 +70,16 @@ interface Surroundings {
 
 export async function makeCluster(
   { reads, authorities, objects }: Surroundings,
-  { ageDays = 0, stopped = [], without = [], worker, clockOffsetMs, isCopy = false, prepare }: ClusterState,
+  {
+    ageDays = 0,
+    stopped = [],
+    withoutKubelet = [],
+    without = [],
+    worker,
+    clockOffsetMs,
+    isCopy = false,
+    prepare,
+  }: ClusterState,
 ): Promise<Target> {
   const folder = freshFolder();
   const machines = worker === "listed" ? [...members, workerNode] : members;
@@ -115,6 +126,7 @@ export async function makeCluster(
       dial,
       getBackend: () => scans.get(isWorker ? "m1" : node)!,
       isStopped: stopped.includes(node),
+      hasKubelet: !withoutKubelet.includes(node),
       original: isCopy ? join(folder, "m2/etc/kubernetes/pki/apiserver.crt") : null,
     });
     const { isLocal: _, ...recorded } = withRecordedFiles(reads, place, node);
@@ -200,6 +212,7 @@ interface Simulation {
   /** Returns the node to which the load balancer leads. */
   readonly getBackend: () => LiveFacts;
   readonly isStopped: boolean;
+  readonly hasKubelet: boolean;
   /** The path of the certificate that the original of a copied cluster presents. */
   readonly original: string | null;
 }
@@ -207,7 +220,7 @@ interface Simulation {
 function simulateProcesses(
   reads: Reads,
   live: LiveFacts,
-  { dial, getBackend, isStopped, original }: Simulation,
+  { dial, getBackend, isStopped, hasKubelet, original }: Simulation,
 ): LiveNodePorts {
   const { node } = live.inventory;
   const startedAt = Date.now() + 1000;
@@ -216,7 +229,8 @@ function simulateProcesses(
   const processes: Partial<NodeProcesses> = {
     async observe(consumer) {
       failIf(node, reads.begin(node, "process", consumer));
-      const state = isStopped && consumer === "etcd" ? "exited" : "running";
+      const hasExited = consumer === "kubelet" ? !hasKubelet : isStopped && consumer === "etcd";
+      const state = hasExited ? "exited" : "running";
       return { consumer, through: "cri", instances: [{ id: "1", state, startedAt, image: null, pid: null }] };
     },
     startability: async () => ({ state: "can" }),

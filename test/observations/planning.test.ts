@@ -1,13 +1,17 @@
 // A read that is denied, slow or cut off leads to the same plan, a more careful one, or a refusal that names the cause (ADR 0041).
 import { afterAll, beforeEach, describe, expect, it } from "vitest";
+import { planRenewal } from "../../src/app/operations/renew/renewal.ts";
 import { distinct } from "../../src/core/model/distinct.ts";
 import { isAppError, orError } from "../../src/core/model/errors.ts";
+import type { Plan } from "../../src/core/model/plan/plan.ts";
 import { renderPlanFailure } from "../../src/report/text/error-text.ts";
 import { combinations, hasAllCases } from "../support/cases.ts";
 import { setDeadlines } from "../support/deadlines.ts";
 import { isExhaustive } from "../support/release-tier.ts";
 import { closeServers } from "../support/tls-server.ts";
+import type { ClusterState } from "./cluster.ts";
 import {
+  ask,
   changeToClosedEndpoint,
   guards,
   needsOf,
@@ -154,6 +158,34 @@ describe("a cluster whose listeners all hang", () => {
     failListeners("denied");
     await expect(renew({ all: true }, true)(target)).rejects.toMatchObject({
       params: { refusals: { 0: { code: "not-observed", mayBeHung: false } } },
+    });
+  });
+});
+
+describe("a recovery in which the static pods of one node cannot be found", () => {
+  async function planWithoutRuntime(state: ClusterState): Promise<Plan> {
+    const target = await openNodes({ ageDays: 400, ...state });
+    reads.select = ({ node, kind, name }) =>
+      node === "m3" && kind === "process" && !name.includes("kubelet") ? "denied" : null;
+    return (await planRenewal(target, ask())).plan;
+  }
+
+  it("is refused if it would have to start that node's kubelet", async () => {
+    expect((await planWithoutRuntime({ withoutKubelet: ["m3"] })).refusals).toContainEqual(
+      expect.objectContaining({
+        code: "not-observed",
+        slots: ["m3/kube-controller-manager"],
+        needsRuntime: true,
+      }),
+    );
+  });
+
+  it("otherwise lists their restarts for the operator", async () => {
+    const { refusals, notices } = await planWithoutRuntime({});
+
+    expect(refusals).toEqual([]);
+    expect(notices.find(({ code }) => code === "restart-needed")).toMatchObject({
+      consumers: ["etcd", "kube-apiserver", "kube-scheduler", "kube-controller-manager"],
     });
   });
 });

@@ -95,7 +95,12 @@ const decoders: { readonly [C in RefusalCode]: (stored: Stored) => Omit<Refusal<
     canBeSkipped: s.address === "",
   }),
   "manifest-missing": (s) => ({ ...nodes(s), path: s.address, component: s.detail }),
-  "not-observed": (s) => ({ ...slots(s), reason: decodeReason(s.detail), mayBeHung: s.address === "hung" }),
+  "not-observed": (s) => ({
+    ...slots(s),
+    reason: decodeReason(s.detail),
+    mayBeHung: s.address === "hung",
+    ...(s.address === "runtime" && { needsRuntime: true }),
+  }),
   "quorum-out-of-reach": (s) => ({ ...nodes(s), ...partialQuorum(s) }),
   "members-missing": (s) => ({ missingMembers: list(s.slot).map(member), ...partialQuorum(s) }),
   "shared-file-wrong": (s) => ({ ...nodes(s), address: s.address, path: s.detail }),

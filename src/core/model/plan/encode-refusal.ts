@@ -93,7 +93,7 @@ const encoders: RefusalTable<Pair> = {
   "outage-not-accepted": (r) => ["", `${r.needed}/${r.voters}`],
   "node-unreachable": (r) => [r.canBeSkipped ? "" : "etcd", String(r.reason)],
   "manifest-missing": (r) => [r.path, r.component],
-  "not-observed": (r) => [r.mayBeHung ? "hung" : "", String(r.reason)],
+  "not-observed": (r) => [r.mayBeHung ? "hung" : r.needsRuntime ? "runtime" : "", String(r.reason)],
   "quorum-out-of-reach": partialQuorum,
   "members-missing": partialQuorum,
   "shared-file-wrong": withPath,

@@ -135,7 +135,8 @@ interface RefusalFields<E> {
   /** `path` is where the kubelet expects the manifest. */
   "manifest-missing": ForNodes & { readonly path: string; readonly component: string };
   /** `slots` are processes, endpoints, files or API resources. With `mayBeHung`, `--accept-outage` treats them as down. */
-  "not-observed": ForSlots & Cause & { readonly mayBeHung: boolean };
+  /** `needsRuntime` is set for a static pod that no container runtime could be asked about. */
+  "not-observed": ForSlots & Cause & { readonly mayBeHung: boolean; readonly needsRuntime?: true };
   /** `nodes` are unreachable. */
   "quorum-out-of-reach": ForNodes & PartialQuorum;
   /** `authorities` are the CAs that the plan was to renew. */

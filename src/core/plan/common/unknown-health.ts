@@ -66,17 +66,27 @@ export function refuseUnobserved(cluster: PlannedCluster): readonly Refusal[] {
     .filter(({ address }) =>
       part.live.some((live) => live.inventory.node === address.node && !hasFailedServer(facts, live)),
     );
-  if (manifests.length > 0 && restartsWorkingPods(cluster)) return manifests.map(toUnreadRefusal);
+  if (manifests.length > 0 && restartsPods(cluster) && !cluster.isOutage)
+    return manifests.map(toUnreadRefusal);
   return part.live.flatMap((live) =>
     live.inventory.processes.flatMap((component): readonly Refusal[] => {
-      const { node, consumer, isOther } = component;
+      const { node, consumer, isOther, manifest, isInPod } = component;
       const { state, healthFailure: failure } = live.processes.get(consumer) ?? {};
       if (failure?.state !== "unknown" || isOther === true) return [];
       const isNeeded =
-        state === "unknown" ? needsState(cluster, component) : needsHealth(cluster, live, component);
+        state === "unknown" ? needsState(cluster, live, component) : needsHealth(cluster, live, component);
       const { reason, isSilent = false } = failure;
+      const needsRuntime = state === "unknown" && manifest !== null && isInPod !== true;
       return isNeeded
-        ? [{ code: "not-observed", slots: [`${node}/${consumer}`], reason, mayBeHung: isSilent }]
+        ? [
+            {
+              code: "not-observed",
+              slots: [`${node}/${consumer}`],
+              reason,
+              mayBeHung: isSilent,
+              ...(needsRuntime && { needsRuntime }),
+            },
+          ]
         : [];
     }),
   );
@@ -111,18 +121,28 @@ function refuseUnknownQuorum({ facts, part, isOutage }: ObservedCluster): readon
 
 /**
  * A process that cannot be found is left for the operator to restart. That is unsafe for a forced restart, and if the run restarts other
- * pods of a working control plane: it could stop etcd without draining its API server.
+ * pods of a working control plane: it could stop etcd without draining its API server. A recovery goes ahead, unless it has to start
+ * that node's kubelet, which fails without a container runtime.
  */
-function needsState(cluster: PlannedCluster, { node, consumer, manifest }: ProcessSlot): boolean {
+function needsState(
+  cluster: PlannedCluster,
+  live: LiveFacts,
+  { node, consumer, manifest }: ProcessSlot,
+): boolean {
   if (cluster.forced.some((one) => one.node === node && one.consumer === consumer)) return true;
-  return manifest !== null && restartsWorkingPods(cluster);
+  return manifest !== null && restartsPods(cluster) && (!cluster.isOutage || startsKubelet(cluster, live));
 }
 
-function restartsWorkingPods({ part, steps, isOutage }: PlannedCluster): boolean {
-  const restartsPods = part.live
+function restartsPods({ part, steps }: PlannedCluster): boolean {
+  return part.live
     .flatMap(({ inventory }) => inventory.processes)
     .some((one) => one.manifest !== null && hasRestartStep(steps, one));
-  return restartsPods && !isOutage;
+}
+
+function startsKubelet({ steps }: PlannedCluster, { inventory, processes }: LiveFacts): boolean {
+  const kubelet = processes.get("kubelet");
+  const isDown = kubelet?.state !== "running" || kubelet.healthFailure?.state === "bad";
+  return isDown && hasRestartStep(steps, { node: inventory.node, consumer: "kubelet" });
 }
 
 /** A restart step checks its process again, and a recovery must not wait for the processes that hang because of the outage. */
@@ -137,6 +157,9 @@ function needsHealth(
   return busy.length === 0 || busy.includes(component.node);
 }
 
-function hasRestartStep(steps: PlannedCluster["steps"], { node, consumer }: ProcessSlot): boolean {
+function hasRestartStep(
+  steps: PlannedCluster["steps"],
+  { node, consumer }: Pick<ProcessSlot, "node" | "consumer">,
+): boolean {
   return steps.get(node)?.restartSteps.some((step) => step.consumer === consumer) === true;
 }

@@ -39,7 +39,7 @@ import { recreationNotices } from "../recreate/notices.ts";
 import { recreate } from "../recreate/recreate.ts";
 import { externalEtcdNotices } from "./external-etcd.ts";
 import { manifestRefusals, planManifestRestores } from "./manifest-missing.ts";
-import { buildRenewalNotices, renewedAuthorities } from "./notices.ts";
+import { type NodeConsumer, buildRenewalNotices, renewedAuthorities } from "./notices.ts";
 import { reportOmittedNodes, adjustForOmittedNodes } from "./omitted-nodes.ts";
 import { findSelectionRefusals, withCapabilities } from "./refusals.ts";
 import { select } from "./select.ts";
@@ -275,7 +275,7 @@ function noticesOfDraft(
       renewed,
       following,
       request,
-      handled: handledBy(live),
+      isHandled: (process) => isHandledBy(live, process),
       isSigned: signed !== undefined,
     }),
     ...live.notices,
@@ -319,9 +319,12 @@ function planRecreations(
   };
 }
 
-/** Returns the consumers that the plan restarts itself or that need no restart. */
-function handledBy({ restarts }: LiveSteps): ReadonlySet<string> {
-  const isHandled = ({ reasons }: LiveSteps["restarts"][number]): boolean =>
-    !reasons.some(({ code }) => ["not-here", "several-members", "manual-restart"].includes(code));
-  return new Set(restarts.filter(isHandled).map(({ consumer }) => consumer));
+/** Checks whether the plan restarts a process itself, or has found that it needs no restart. */
+function isHandledBy({ restarts }: LiveSteps, { node, consumer }: NodeConsumer): boolean {
+  const decisions = restarts.filter((each) => each.consumer === consumer);
+  const own = decisions.filter((each) => each.node === node);
+  return (own.length > 0 ? own : decisions).some(
+    ({ reasons }) =>
+      !reasons.some(({ code }) => ["not-here", "several-members", "manual-restart"].includes(code)),
+  );
 }

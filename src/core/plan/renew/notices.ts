@@ -13,6 +13,7 @@ import {
 import { sortByRestartOrder } from "../../checks/nodes/consumers.ts";
 import { countMembersIfExpired, hasExpiredQuorum } from "../../checks/nodes/several-members.ts";
 import { formatAddress } from "../../model/address.ts";
+import type { ProcessSlot } from "../../model/cluster/live.ts";
 import type { Notice } from "../../model/plan/notice.ts";
 import type { RenewRequest } from "../../model/plan/plan.ts";
 import { type Permissions, keyMode, octal } from "../../model/run/file-record.ts";
@@ -23,14 +24,16 @@ import { describeSecret } from "../common/secret-copies.ts";
 import { withCorrection } from "./corrections.ts";
 import { lifetimeNotices } from "./lifetimes.ts";
 
+export type NodeConsumer = Pick<ProcessSlot, "node" | "consumer">;
+
 interface Changed {
   readonly renewed: readonly SlotFacts[];
   readonly following: readonly SlotFacts[];
   readonly request: RenewRequest;
   /** True if an external CA chose the validity period. */
   readonly isSigned?: boolean;
-  /** The consumers that the plan restarts or that need no restart. */
-  readonly handled: ReadonlySet<string>;
+  /** Checks whether the plan restarts a process, or has found that it needs no restart. */
+  readonly isHandled: (process: NodeConsumer) => boolean;
 }
 
 /** Returns the notices about the side effects of renewing the selected certificates. */
@@ -175,20 +178,21 @@ function isBefore32(version: string | null): boolean {
   return major < 3 || (major === 3 && minor < 2);
 }
 
-function restarts(facts: Facts, { renewed, following, handled }: Changed): readonly Notice[] {
+function restarts(facts: Facts, { renewed, following, isHandled }: Changed): readonly Notice[] {
   const ids = new Set([...renewed, ...following].map((slot) => slot.slot.id));
   const consumers = consumersOf(facts)
     .filter((consumer) => consumer.slots.some((slot) => ids.has(slot)))
     // Containers that the run cannot restart get the notice `pod-restart-needed` instead.
     .filter(({ apiPod, container }) => apiPod === undefined || container !== undefined)
-    .map((consumer) => consumer.name);
+    .map(({ node, name }) => ({ node, consumer: name }));
   const isKubeletSlot = ({ slot }: SlotFacts): boolean =>
     slot.management === "kubelet" || slot.name === "kubelet-server";
-  const kubelet = renewed.some(isKubeletSlot) ? ["kubelet"] : [];
+  const kubelets = renewed
+    .filter(isKubeletSlot)
+    .map(({ slot }) => ({ node: slot.node, consumer: "kubelet" }));
+  const left = [...consumers, ...kubelets, ...oldCaHolders(facts)].filter((each) => !isHandled(each));
   // The notice lists each kind of process once, whichever nodes run it.
-  const all = [...new Set([...consumers, ...kubelet, ...oldCaHolders(facts)])].filter(
-    (consumer) => !handled.has(consumer),
-  );
+  const all = [...new Set(left.map(({ consumer }) => consumer))];
   if (all.length === 0) return [];
   const isTogether = membersTogetherNotices(facts, { renewed }).length > 0 && all.includes("etcd");
   return [
@@ -206,7 +210,7 @@ export function renewedAuthorities({ authorities }: Facts): readonly AuthorityFa
 }
 
 /** Returns the processes that have the old certificate of a renewed CA in memory. */
-function oldCaHolders(facts: Facts): readonly string[] {
+function oldCaHolders(facts: Facts): readonly NodeConsumer[] {
   const renewed = renewedAuthorities(facts);
   const own = consumersOf(facts).map(({ node, name, slots }) => ({ node, consumer: name, reads: slots }));
   const kubelets = facts.inventory.nodes.map(({ node, certificates }) => ({
@@ -216,11 +220,9 @@ function oldCaHolders(facts: Facts): readonly string[] {
       .filter(({ management, name }) => management === "kubelet" || name === "kubelet.conf")
       .map(({ id }) => id),
   }));
-  return [...own, ...kubelets]
-    .filter((holder) =>
-      renewed.some((each) => each.slot.node === holder.node && holdsAuthority(facts, holder, each)),
-    )
-    .map(({ consumer }) => consumer);
+  return [...own, ...kubelets].filter((holder) =>
+    renewed.some((each) => each.slot.node === holder.node && holdsAuthority(facts, holder, each)),
+  );
 }
 
 /** Warns, before a controller-manager is restarted, that its signing certificate file is a bundle. */

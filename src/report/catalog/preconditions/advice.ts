@@ -1,11 +1,12 @@
 // Advice for refusals about clocks, nodes and processes that are not ready for a run.
 import { parseObjectPath } from "../../../core/model/address.ts";
 import type { BudgetName } from "../../../core/model/cluster/live.ts";
+import { distinct } from "../../../core/model/distinct.ts";
 import { type Refusal, refusedNames } from "../../../core/model/plan/refusal.ts";
 import { clockCommand } from "../../commands/clock.ts";
 import { kubectlCommand } from "../../commands/kubectl-in-cluster.ts";
 import { objectCommands } from "../../commands/kubectl-object.ts";
-import { keepStoppedCommand } from "../../commands/processes.ts";
+import { keepStoppedCommand, listRuntimeUnitsCommand } from "../../commands/processes.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
 import { quotedRootPrefix, type Tool } from "../../tool-command.ts";
@@ -83,7 +84,13 @@ export const preconditionsAdvice = {
         canBeSkipped ? note("skip-unreachable", { option: flags.skipUnreachable }) : note("reach-node-first"),
       ),
     ],
-    "not-observed": ({ mayBeHung }) => [
+    "not-observed": ({ slots, mayBeHung, needsRuntime }) => [
+      ...when(
+        needsRuntime,
+        ...distinct(slots.map((id) => id.replace(/\/.*/, ""))).map((node) =>
+          onNode(node, shell("check-runtime-running", listRuntimeUnitsCommand)),
+        ),
+      ),
       ...when(mayBeHung, note("accept-hung", { option: flags.acceptOutage })),
       note("repeat-check"),
     ],

@@ -116,6 +116,7 @@ export const preconditionsWords = {
       actions: {
         "accept-hung": (p: Texts<"option">) =>
           `only if these processes really hang, add ${p.option} to treat them as down; the API may then be unavailable during the run`,
+        "check-runtime-running": "check that the container runtime is running, and start it if it is not",
         "repeat-check":
           "fix the cause, or wait if the node or the network is overloaded, then repeat the same command",
       },

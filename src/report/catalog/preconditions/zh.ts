@@ -104,6 +104,7 @@ export const preconditionsWords: Translation<typeof englishWords> = {
       actions: {
         "accept-hung": (p) =>
           `仅当这些进程确实已挂起时，才加上 ${p.option} 将其视为已停止；运行期间 API 可能不可用`,
+        "check-runtime-running": "检查容器运行时是否在运行；如未运行，请启动它",
         "repeat-check": "请排除上述原因（节点或网络过载时请稍候），然后重新执行同一命令",
       },
     },
