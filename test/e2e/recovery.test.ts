@@ -122,7 +122,7 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     const refused = await cluster.ssh("m1", `${enter} && perennial renew -f cluster.yaml --yes`);
 
     expect(refused.code).toBe(4);
-    expect(refused.err).toMatch(/failed to check m3\/etcd.*containerd/);
+    expect(refused.err).toMatch(/failed to check m3\/etcd.*no socket found/);
     const [, list = "false"] = /^hint: on m3: .*: (systemctl .*)/m.exec(refused.err) ?? [];
     expect(await cluster.exec("m3", list)).toMatch(/containerd.*inactive/);
     await cluster.exec("m3", "systemctl start containerd");
