@@ -130,6 +130,32 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     await cluster.prove();
   });
 
+  it("expired and rebooted, with certificates on a data disk: a killed recovery is resumed", async () => {
+    const cluster = await getCluster();
+    await cluster.expire("-reboot");
+    for (const node of ["m1", "m2"])
+      await cluster.exec(
+        node,
+        "cd /etc/kubernetes && mkdir /srv/k8s && mv pki /srv/k8s/ && ln -s /srv/k8s/pki pki",
+      );
+    const enter = enterNewDirectory();
+    await cluster.exec("m1", `${enter} && perennial init`);
+    const refused = await cluster.ssh("m1", `${enter} && perennial renew -f cluster.yaml --yes`);
+    const [option = ""] = /--allow-links-to .*(?= to allow)/.exec(refused.err) ?? [];
+    expect(option).toBe("--allow-links-to /srv/k8s/pki");
+    const killed = await cluster.ssh(
+      "m1",
+      `${enter} && PERENNIAL_FAILPOINT=run.after-swap:3 perennial renew -f cluster.yaml --yes ${option}`,
+    );
+    expect(killed.code).not.toBe(0);
+
+    expect(await cluster.exec("m1", `${enter} && perennial resume -f cluster.yaml`)).toContain("Done:");
+
+    for (const node of ["m1", "m2"])
+      await cluster.exec(node, "cd /etc/kubernetes && rm pki && mv /srv/k8s/pki . && rmdir /srv/k8s");
+    await cluster.prove();
+  });
+
   it("expired and rebooted, with manifests moved away and an API server that fails: the worker is not left to be evicted", async () => {
     const cluster = await getCluster();
     const manifests = "/etc/kubernetes/manifests";

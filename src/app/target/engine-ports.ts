@@ -46,6 +46,8 @@ export interface RecentReads {
 export interface NamedPlace {
   readonly place: Place;
   readonly name: NodeName;
+  /** The link targets that a plan allows. `resume` and `rollback` have no option for them. */
+  readonly allowLinksTo?: readonly string[];
 }
 
 export type Stores = ReadonlyMap<NodeName, PlaceStore>;
@@ -55,7 +57,9 @@ export async function withStores<T>(
   nodes: readonly NamedPlace[],
   action: (stores: Stores) => Promise<T>,
 ): Promise<T> {
-  const stores = new Map(nodes.map(({ place, name }) => [name, place.openStore(name)]));
+  const stores = new Map(
+    nodes.map(({ place, name, allowLinksTo }) => [name, place.openStore(name, allowLinksTo)]),
+  );
   try {
     return await action(stores);
   } finally {
@@ -86,7 +90,7 @@ export async function withPlan<T>(
     ...(plan.stages ?? []).flatMap(nodesOfStage),
     ...(plan.repair?.place.id === "cluster" ? plan.repair.place.servers.map(({ node }) => node) : []),
   ]);
-  return withStores(read, async (stores) => {
+  return withStores(withLinksOf(plan, read), async (stores) => {
     const ports = buildEnginePorts(target, { nodes, stores, live });
     if (plan.repair) {
       const { connectPlanApi } = await import("./cluster-apis.ts");
@@ -138,7 +142,14 @@ export async function withFilesOf<T>(
   action: (ports: EnginePorts) => Promise<T>,
 ): Promise<T> {
   const nodes = resolvePlaces(target, listAffectedNodes(plan));
-  return withStores(nodes, (stores) => action(buildEnginePorts(target, { nodes, stores, live: null })));
+  return withStores(withLinksOf(plan, nodes), (stores) =>
+    action(buildEnginePorts(target, { nodes, stores, live: null })),
+  );
+}
+
+/** Lets the stores of `nodes` write through the symbolic links that were allowed when `plan` was made. */
+export function withLinksOf({ request }: Plan, nodes: readonly NamedPlace[]): readonly NamedPlace[] {
+  return nodes.map((node) => ({ ...node, allowLinksTo: request.allowLinksTo }));
 }
 
 /**

@@ -26,14 +26,17 @@ export function openLocalPlace(options: LocalPlaceOptions): Place {
   const root = resolve(options.root);
   const own = join(root, nodeStateDirectory);
   const failpoints = failpointsFromEnvironment(options.environment);
-  const openStore = (name: NodeName): PlaceStore => ({
-    ...withDatabases(openFileStore({ root, node: name, allowLinksTo, failpoints }), {
-      node: name,
-      environment: options.environment,
-      dial: undefined,
-      canConnect: live !== null,
-      isOneOfMany: node !== null,
-    }),
+  const openStore = (name: NodeName, planned: readonly string[] = []): PlaceStore => ({
+    ...withDatabases(
+      openFileStore({ root, node: name, allowLinksTo: [...allowLinksTo, ...planned], failpoints }),
+      {
+        node: name,
+        environment: options.environment,
+        dial: undefined,
+        canConnect: live !== null,
+        isOneOfMany: node !== null,
+      },
+    ),
     readRange: localFileRanges(root),
   });
   return {

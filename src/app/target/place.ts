@@ -50,7 +50,8 @@ export interface Place extends ReadableNode {
   readonly canConnect: boolean;
   /** Opens connections to the node's listeners. If undefined, they are opened directly from this machine. */
   readonly dial: Dial | undefined;
-  openStore(node: NodeName): PlaceStore;
+  /** `allowLinksTo` adds to the link targets that the command allows. */
+  openStore(node: NodeName, allowLinksTo?: readonly string[]): PlaceStore;
   /** Opens a subdirectory of the node's own `var/lib/perennial`, or that directory itself if `path` is empty. */
   state(path: string): StateDirectory;
   /** True if the runs are always stored in this target's own state directory, and never on the operator's machine. */

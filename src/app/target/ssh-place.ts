@@ -48,9 +48,12 @@ export function openHostPlace(
   const stateDirectory = posix.join("/", nodeStateDirectory);
   const dial = dialThrough(host);
   const lock = posix.join(stateDirectory, lockDirectory);
-  const openStore = (name: string): PlaceStore => {
+  const openStore = (name: string, planned: readonly string[] = []): PlaceStore => {
     // The store has nothing to close. The SSH connection is closed when the `Place` is closed.
-    const files = { ...openRemoteFileStore({ host, node: name, allowLinksTo, lock }), close: () => {} };
+    const files = {
+      ...openRemoteFileStore({ host, node: name, allowLinksTo: [...allowLinksTo, ...planned], lock }),
+      close: () => {},
+    };
     const store = withDatabases(files, {
       node: name,
       environment,

@@ -34,6 +34,7 @@ import {
   buildEnginePorts,
   statePorts,
   withFilesOf,
+  withLinksOf,
   withPlan,
   withStores,
   systemPorts,
@@ -226,7 +227,7 @@ export async function closeOpenRun(target: Target, run: RunId, options: RunOptio
     }
   });
   const nodes = results.flat();
-  const swept = await withStores(nodes, (stores) =>
+  const swept = await withStores(withLinksOf(plan, nodes), (stores) =>
     closeRun(buildEnginePorts(target, { nodes, stores, live: null }), run, {
       ...options,
       nodes: nodes.map(({ name }) => name),
