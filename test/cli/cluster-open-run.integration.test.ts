@@ -1,6 +1,6 @@
 // How `check -f`, `verify -f` and the bare command report an interrupted cluster run, from the operator's
 // journal or a node's copy.
-import { appendFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
@@ -228,6 +228,23 @@ describe("a run that can be neither resumed nor rolled back", () => {
       );
     },
   );
+
+  it("is resumed by the last line of renew if the machine that holds the lock is lost", async () => {
+    const scene = setUp();
+    await interruptRun(scene, "run.after-swap:7");
+    for (const root of Object.values(scene.roots))
+      for (const name of readdirSync(join(root, "var/lib/perennial/lock"))) {
+        const path = join(root, "var/lib/perennial/lock", name);
+        const record = JSON.parse(readFileSync(path, "utf8"));
+        writeFileSync(path, JSON.stringify({ ...record, holder: { ...record.holder, host: "lost" } }));
+      }
+    const where = ["-f", scene.file, "--state-dir", scene.of("second")];
+
+    const refused = await runCli(["renew", "--yes", "--break-lock", ...where]);
+
+    expect(refused.code).toBe(5);
+    expect(await follow(refused)).toMatchObject({ code: 0, out: expect.stringContaining("Done:") });
+  });
 
   it("is closed by the last line of resume if one of its nodes is lost", async () => {
     const scene = setUp();

@@ -196,6 +196,8 @@ export interface ErrorParams {
     readonly alive: boolean;
     /** Set if the holder runs on this machine, and `runs follow` prints its output. */
     readonly canFollow?: true;
+    /** Set if the holder's run is unfinished. No new run can start then, even if it breaks the lock. */
+    readonly hasOpenRun?: true;
   };
   "lock-lost": { readonly path: string; readonly token: number; readonly found: number };
   "plan-stale": { readonly differences: readonly PlanDifference[] };

@@ -194,7 +194,7 @@ export async function refuseUnfinishedRun(
   const [runs, foreign] = await allInOrder([read(), orError(checkNoForeignOpenRun(ports))]);
   const open = findOpen(runs);
   if (open) {
-    await checkLocksFree(ports);
+    await checkLocksFree(ports).catch(withOpenRun);
     // A run is marked as ended before it releases its lock. If it is still unfinished now, it was interrupted.
     if (findOpen(await read())?.run === open.run) {
       await refuseStrandedRun(target, { ...open, plan: await readRunPlan(runPlaces(target), open.run) });
@@ -203,10 +203,15 @@ export async function refuseUnfinishedRun(
   }
   if (isAppError(foreign)) {
     // A run in progress also counts as unfinished. Prefer the `locked` error, which names the process that holds the lock.
-    await checkLocksFree(ports);
+    await checkLocksFree(ports).catch(withOpenRun);
     throw foreign;
   }
   return runs;
+}
+
+function withOpenRun(error: unknown): never {
+  if (!isAppError(error, "locked")) throw error;
+  throw new AppError("locked", { ...error.params, hasOpenRun: true }, { cause: error.cause });
 }
 
 /** Closes the unfinished runs that changed nothing, because they need no decision from the operator. */

@@ -26,10 +26,15 @@ function adviseLock(lock: ErrorParams["locked"], tool: Tool): readonly Action[] 
   const pod = lockingPodCommands(lock, tool);
   const option = flags.breakLock;
   if (pod !== null) return [run("await-pod", pod.log), run("delete-locking-pod", pod.end)];
+  const finishRun = run("finish-abandoned-run", tool(`resume ${option}`));
   if (lock.pid === 0)
     return [note("await-runbook", { holder: lock.holder }), note("break-runbook-lock", { option })];
-  if (!lock.alive) return [awaitHolder(lock), note("break-dead-lock", { option })];
-  const ifHung = [run("kill-and-resume", tool("resume")), note("break-live-lock", { option })];
+  if (!lock.alive)
+    return [awaitHolder(lock), lock.hasOpenRun ? finishRun : note("break-dead-lock", { option })];
+  const ifHung = [
+    run("kill-and-resume", tool("resume")),
+    lock.hasOpenRun ? note("resume-with-live-lock", { option }) : note("break-live-lock", { option }),
+  ];
   // Operators type the last line.
   return lock.canFollow ? [...ifHung, followHolder(tool)] : [awaitHolder(lock), ...ifHung];
 }

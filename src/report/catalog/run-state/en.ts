@@ -91,6 +91,8 @@ export const runStateWords = {
         "break-dead-lock": (p: Texts<"option">) =>
           `if the process that holds the lock no longer exists, repeat the command with ${p.option}`,
         "kill-and-resume": "if the process that holds the lock hangs, kill it, then resume its run",
+        "resume-with-live-lock": (p: Texts<"option">) =>
+          `only if the process that holds the lock cannot be killed, add ${p.option} to resume; that process then stops at its next write`,
         "break-live-lock": (p: Texts<"option">) =>
           `only if the process that holds the lock cannot be killed, repeat the command with ${p.option}; that process then stops at its next write`,
       },

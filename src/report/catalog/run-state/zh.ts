@@ -83,6 +83,8 @@ export const runStateWords: Translation<typeof englishWords> = {
         "break-runbook-lock": (p) => `如果持有锁的手动续期已被放弃，请加上 ${p.option} 重新执行`,
         "break-dead-lock": (p) => `如果持有锁的进程已不存在，请加上 ${p.option} 重新执行`,
         "kill-and-resume": "如果持有锁的进程卡住了，请终止该进程（kill），然后继续被中断的运行",
+        "resume-with-live-lock": (p) =>
+          `仅当持有锁的进程无法终止时，为 resume 加上 ${p.option}；该进程会在下一次写入时停止`,
         "break-live-lock": (p) =>
           `仅当无法终止持有锁的进程时，才加上 ${p.option} 重新执行；该进程会在下一次写入时停止`,
       },
