@@ -154,15 +154,28 @@ function adviseByCode(step: NextStep, scope: Scope): readonly Action[] {
         ),
       ];
     case "resolve-refusals":
-      return distinctActions([
-        note("renewal-refused", { renewal: renewalArguments(step.renewal) }),
-        ...mergedRefusals(step.refusals).flatMap((refusal) => adviseRefusal(refusal, tool, step.refusals)),
-      ]);
+      return resolveRefusals(step, tool);
     case "resolve-finding":
       return withFinalCommand(adviseFinding(step.finding, scope), step.finding, scope);
     default:
       return assertNever(step);
   }
+}
+
+/** The advice for a refusal names options of `renew`, which the command that prints it does not accept. */
+function resolveRefusals(
+  { renewal, refusals }: Extract<NextStep, { readonly code: "resolve-refusals" }>,
+  tool: Tool,
+): readonly Action[] {
+  const actions = distinctActions(
+    mergedRefusals(refusals).flatMap((refusal) => adviseRefusal(refusal, tool, refusals)),
+  );
+  const namesOption = actions.some(({ params, command }) => command === undefined && "option" in params);
+  return [
+    note("renewal-refused", { renewal: renewalArguments(renewal) }),
+    ...actions,
+    ...when(namesOption, run("renew-with-options", renewalCommands(renewal, tool).join(" && "))),
+  ];
 }
 
 /** Ends the advice for a problem inside the cluster with a command, even if the repair itself is manual. */

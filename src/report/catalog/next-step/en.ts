@@ -43,6 +43,7 @@ export const nextStepWords = {
       `repair ${p.files.join(", ")} (each replaced file is kept as FILE.damaged${restartClause(p)}), then check again`,
     "repair-and-renew": (p: { readonly files: readonly string[] }) =>
       `move ${p.files.join(", ")} aside, then renew (asks you to confirm the plan)`,
+    "renew-with-options": "if you need one of these options, add it to this command",
     "renewal-refused": (p: Texts<"renewal">) =>
       `${p.renewal} would be refused until the reported problems are fixed`,
   },

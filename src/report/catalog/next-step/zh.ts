@@ -34,6 +34,7 @@ export const nextStepWords: Translation<typeof englishWords> = {
     "repair-and-check": (p) =>
       `修复 ${p.files.join("、")}（被替换的文件保留为 FILE.damaged${restartClause(p)}），然后重新检查`,
     "repair-and-renew": (p) => `移开 ${p.files.join("、")}，然后续期（先显示计划，确认后才执行）`,
+    "renew-with-options": "如需使用上述选项，请将其加到以下命令之后",
     "renewal-refused": (p) => `解决所报告的问题之前，${p.renewal} 会被拒绝`,
   },
 };
