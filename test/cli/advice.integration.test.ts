@@ -69,9 +69,7 @@ describe("the advice of check", () => {
           commands: followed.commands,
           said: followed.said.slice(0, 600),
           isDone: followed.code === 0 || (!followed.isChange && followed.code === 3),
-          // An intentional symlink is kept.
-          isHealed:
-            !followed.isChange || finding.code === "link-leaves-tree" || !after.includes(keyOf(finding)),
+          isHealed: !followed.isChange || !after.includes(keyOf(finding)),
           isWorse: after.filter((one) => !before.has(one) && !healthy.told.has(one)),
         };
         expect(outcome).toEqual({ ...outcome, isDone: true, isHealed: true, isWorse: [] });

@@ -1,10 +1,12 @@
-// Certificates that no profile lists and that have symbolic or hard links.
-import { linkSync, mkdirSync, readlinkSync, symlinkSync } from "node:fs";
+// Certificates that have symbolic or hard links.
+import { linkSync, mkdirSync, readlinkSync, renameSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
 import { catalogPattern, multilineRegex } from "../support/catalog-patterns.ts";
+import { runCli } from "../support/cli.ts";
 import { authorityIn, certificateIn, controlPlane } from "../support/control-plane.ts";
+import { fixture } from "../support/fixtures.ts";
 import { on } from "../support/operator.ts";
 import { expiredClient, put, putPair } from "../support/unlisted-leaves.ts";
 
@@ -79,4 +81,37 @@ it("reports that a hard-linked pair with two consumers becomes two pairs", async
   );
   for (const [path] of [first, second])
     expect(certificateIn(join(root, path)).notAfter).toBeGreaterThan(Date.now());
+});
+
+describe("a certificate directory that was moved to a data disk", () => {
+  function setUp(): string {
+    const root = fixture("kubeadm-ecdsa-expired/m1");
+    mkdirSync(join(root, "data"));
+    renameSync(join(root, "etc/kubernetes/pki"), join(root, "data/pki"));
+    symlinkSync("/data/pki", join(root, "etc/kubernetes/pki"));
+    return root;
+  }
+
+  it("is renewed by the last line with the one option that the advice names, and then needs no attention", async () => {
+    const root = setUp();
+    const { out } = await on(root);
+    const [options = ""] = /--allow-links-to .*?(?= to allow)/s.exec(out) ?? [];
+    const [, last = ""] = /add it to this command: perennial (.*)/.exec(out) ?? [];
+    expect(options).toBe("--allow-links-to /data/pki");
+
+    expect(await runCli(`${last} ${options} --yes`.split(" "))).toMatchObject({ code: 0 });
+
+    const checked = await on(root, "check");
+    expect(checked.code).toBe(0);
+    expect(checked.out.match(/--allow-links-to/g)).toHaveLength(1);
+  });
+
+  it("is rolled back without repeating the option", async () => {
+    const root = setUp();
+    await on(root, "renew", "--allow-links-to", "/data/pki", "--yes");
+
+    expect(await on(root, "rollback", "last", "--yes")).toMatchObject({ code: 0 });
+
+    expect(certificateIn(join(root, "data/pki/apiserver.crt")).notAfter).toBeLessThan(Date.now());
+  });
 });

@@ -131,11 +131,6 @@ export const breaks: Readonly<Record<string, (root: string) => unknown>> = {
     await runCli(["renew", "admin.conf", "--yes", "--root", root]);
     writeFileSync(copy, old);
   },
-  "a symlink points outside the directory": (root) => {
-    mkdirSync(join(root, "srv/pki"), { recursive: true });
-    renameSync(pki(root, "apiserver.crt"), join(root, "srv/pki/apiserver.crt"));
-    symlinkSync("/srv/pki/apiserver.crt", pki(root, "apiserver.crt"));
-  },
   "etcd's manifest was moved away": (root) => {
     for (const directory of ["var/lib/etcd/member", "root/kept"])
       mkdirSync(join(root, directory), { recursive: true });
@@ -235,6 +230,13 @@ export const remarks: Readonly<Record<string, () => Promise<string>>> = {
   "rotation-off": async () => {
     const root = await controlPlane({ issuedAt });
     writeFileSync(join(root, "var/lib/kubelet/config.yaml"), "kind: KubeletConfiguration\n");
+    return root;
+  },
+  "link-leaves-tree": async () => {
+    const root = await controlPlane({ issuedAt });
+    mkdirSync(join(root, "srv/pki"), { recursive: true });
+    renameSync(pki(root, "apiserver.crt"), join(root, "srv/pki/apiserver.crt"));
+    symlinkSync("/srv/pki/apiserver.crt", pki(root, "apiserver.crt"));
     return root;
   },
   "externally-managed": async () => {

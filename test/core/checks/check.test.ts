@@ -401,7 +401,7 @@ const defects: readonly (readonly [string, Defect, readonly string[]])[] = [
       rmSync(pki(root, "apiserver.key"));
       symlinkSync("/opt/apiserver.key", pki(root, "apiserver.key"));
     },
-    ["warning link-leaves-tree apiserver"],
+    ["info link-leaves-tree apiserver"],
   ],
   [
     "a second extension of one kind",

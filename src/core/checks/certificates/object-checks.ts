@@ -24,12 +24,9 @@ export function fileFindings(facts: Facts, slot: SlotFacts, withinMs: number): r
   const targets = [
     ...new Set(slot.objects.flatMap(({ link, linkLeavesTree }) => (linkLeavesTree ? (link ?? []) : []))),
   ];
-  // A symlink of a certificate that no profile lists blocks only the renewal of that certificate, so it matters only when that
-  // renewal is due.
+  // A symlink only makes a renewal need an option, so it matters only when that renewal is due.
   const isHarmless =
-    (slot.slot.isAdopted === true || slot.slot.isUntraced === true) &&
-    slot.certificate.state === "present" &&
-    !expiresWithin(slot.certificate.value.leaf, facts.at, withinMs);
+    slot.certificate.state === "present" && !expiresWithin(slot.certificate.value.leaf, facts.at, withinMs);
   // Another owner or a stricter mode could lock out the program that reads the file.
   const { origin, management, isAdopted = false } = slot.slot;
   const hasUnknownReader =
@@ -40,7 +37,7 @@ export function fileFindings(facts: Facts, slot: SlotFacts, withinMs: number): r
       finding.code === "link-leaves-tree"
         ? {
             ...finding,
-            severity: isHarmless ? "info" : finding.severity,
+            severity: isHarmless ? "info" : "warning",
             params: { ...finding.params, targets },
           }
         : { ...finding, severity: hasUnknownReader ? "info" : finding.severity },
@@ -74,7 +71,7 @@ export function objectFindings(
       : []),
     ...(ownerIsExpected(object, facts) ? [] : [report("owner-unexpected", "warning", { path, uid, gid })]),
     ...(object.linkLeavesTree && !isReadOnly
-      ? [report("link-leaves-tree", "warning", { path, target: object.link ?? "" })]
+      ? [report("link-leaves-tree", "info", { path, target: object.link ?? "" })]
       : []),
   ];
 }

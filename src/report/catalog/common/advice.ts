@@ -1,6 +1,7 @@
 // Actions that findings, refusals and errors share.
 import type { Owner } from "../../../core/model/cluster/owner.ts";
 import type { EtcdClient, EtcdGateProblem } from "../../../core/model/cluster/quorum.ts";
+import { distinct } from "../../../core/model/distinct.ts";
 import { renewCasCommand, renewClusterCommand } from "../../commands/ca-renewal.ts";
 import { initArguments, initCommands } from "../../commands/cluster-file.ts";
 import { objectionRemedyCommand } from "../../commands/etcdctl.ts";
@@ -82,8 +83,18 @@ export function nothingChanged(): Action {
   return note("nothing-changed");
 }
 
+/** Returns the options that allow the targets. More than one pair in a directory means that the directory itself was moved. */
 export function linkOptions(targets: readonly string[]): string {
-  return [...new Set(targets)].map((target) => `${flags.allowLinksTo} ${shellQuote(target)}`).join(" ");
+  const files = distinct(targets);
+  const directories = distinct(files.map(parentDirectory)).filter(
+    (directory) =>
+      directory.lastIndexOf("/") > 0 &&
+      files.filter((file) => parentDirectory(file) === directory).length > 2,
+  );
+  const allowed = [...directories, ...files].filter(
+    (path) => !directories.some((directory) => path.startsWith(`${directory}/`)),
+  );
+  return allowed.map((target) => `${flags.allowLinksTo} ${shellQuote(target)}`).join(" ");
 }
 
 export function allowLink(...targets: readonly string[]): Action {

@@ -213,7 +213,10 @@ export const filesAdvice = {
     "mode-too-open": ({ params }) => [restrictMode(params.atMost, [params.path])],
     "owner-unexpected": ({ params }) => changeOwner([params]),
     "link-leaves-tree": ({ params, target, tool }) => [
-      run("renew-through-link", tool(`renew ${target} ${linkOptions(params.targets ?? [params.target])}`)),
+      // A CA or key pair has no `targets`, and `renew NAME` does not renew it.
+      params.targets === undefined
+        ? note("allow-link-later", { option: linkOptions([params.target]) })
+        : run("renew-through-link", tool(`renew ${target} ${linkOptions(params.targets)}`)),
     ],
     "left-over-temporary": ({ params, tool }) => removeLeftovers([params.path], tool),
     "name-not-utf8": ({ params }) => [
@@ -240,6 +243,10 @@ export const filesAdvice = {
         ? [runAsRoot(tool)]
         : [listUnreadable(listPaths(subjects)), checkAgain(tool)];
     },
+    "link-leaves-tree": (subjects) =>
+      subjects.length > 2
+        ? [note("allow-link-later", { option: linkOptions(subjects.map(({ params }) => params.target)) })]
+        : null,
     "mode-too-open": restrictModes,
     "owner-unexpected": (subjects) => changeOwner(subjects.map(({ params }) => params)),
     "left-over-temporary": (subjects, tool) => removeLeftovers(listPaths(subjects), tool),

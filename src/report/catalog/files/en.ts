@@ -133,7 +133,10 @@ export const filesWords = {
         "A symbolic link points outside the directories that Perennial may write to, so the file is not written.",
       message: ({ params }) =>
         `${params.path} links to ${params.target}, which is outside the directories that Perennial may modify; Perennial does not modify the symlink's target`,
+      many: (views) =>
+        `${views.length} files are reached through symlinks to targets outside the directories that Perennial may modify`,
       actions: {
+        "allow-link-later": (p: Texts<"option">) => `if this is intended, add ${p.option} when you renew`,
         "renew-through-link": "if the symlink is intended, allow Perennial to modify its target",
       },
     },

@@ -123,7 +123,9 @@ export const filesWords: Translation<typeof englishWords> = {
       meaning: "符号链接指向受管目录之外，因此不会写入该文件。",
       message: ({ params }) =>
         `${params.path} 指向 Perennial 可修改的目录之外的 ${params.target}，Perennial 不会修改链接目标`,
+      many: (views) => `${views.length} 个文件经符号链接指向 Perennial 可修改的目录之外`,
       actions: {
+        "allow-link-later": (p) => `如果这是有意设置的，续期时请加上 ${p.option}`,
         "renew-through-link": "如果该符号链接是有意设置的，请允许 Perennial 修改其目标",
       },
     },
