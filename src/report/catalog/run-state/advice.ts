@@ -26,11 +26,11 @@ function adviseLock(lock: ErrorParams["locked"], tool: Tool): readonly Action[] 
   const pod = lockingPodCommands(lock, tool);
   const option = flags.breakLock;
   if (pod !== null) return [run("await-pod", pod.log), run("delete-locking-pod", pod.end)];
-  const finishRun = run("finish-abandoned-run", tool(`resume ${option}`));
+  const takeOver = run("finish-abandoned-run", tool(`resume ${option}`));
   if (lock.pid === 0)
     return [note("await-runbook", { holder: lock.holder }), note("break-runbook-lock", { option })];
   if (!lock.alive)
-    return [awaitHolder(lock), lock.hasOpenRun ? finishRun : note("break-dead-lock", { option })];
+    return [awaitHolder(lock), lock.hasOpenRun ? takeOver : note("break-dead-lock", { option })];
   const ifHung = [
     run("kill-and-resume", tool("resume")),
     lock.hasOpenRun ? note("resume-with-live-lock", { option }) : note("break-live-lock", { option }),
