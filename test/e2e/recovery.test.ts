@@ -136,13 +136,13 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     for (const node of ["m1", "m2"])
       await cluster.exec(
         node,
-        "cd /etc/kubernetes && mkdir /srv/k8s && mv pki /srv/k8s/ && ln -s /srv/k8s/pki pki",
+        "cd /etc/kubernetes && mkdir /etc/data-disk && mv pki /etc/data-disk/ && ln -s /etc/data-disk/pki pki",
       );
     const enter = enterNewDirectory();
     await cluster.exec("m1", `${enter} && perennial init`);
     const refused = await cluster.ssh("m1", `${enter} && perennial renew -f cluster.yaml --yes`);
     const [option = ""] = /--allow-links-to .*(?= to allow)/.exec(refused.err) ?? [];
-    expect(option).toBe("--allow-links-to /srv/k8s/pki");
+    expect(option).toBe("--allow-links-to /etc/data-disk/pki");
     const killed = await cluster.ssh(
       "m1",
       `${enter} && PERENNIAL_FAILPOINT=run.after-swap:3 perennial renew -f cluster.yaml --yes ${option}`,
@@ -152,7 +152,10 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     expect(await cluster.exec("m1", `${enter} && perennial resume -f cluster.yaml`)).toContain("Done:");
 
     for (const node of ["m1", "m2"])
-      await cluster.exec(node, "cd /etc/kubernetes && rm pki && mv /srv/k8s/pki . && rmdir /srv/k8s");
+      await cluster.exec(
+        node,
+        "cd /etc/kubernetes && rm pki && mv /etc/data-disk/pki . && rmdir /etc/data-disk",
+      );
     await cluster.prove();
   });
 
