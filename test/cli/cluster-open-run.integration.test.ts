@@ -246,21 +246,24 @@ describe("a run that can be neither resumed nor rolled back", () => {
     expect(await follow(refused)).toMatchObject({ code: 0, out: expect.stringContaining("Done:") });
   });
 
-  it("is closed by the last line of resume if one of its nodes is lost", async () => {
-    const scene = setUp();
-    await interruptRun(scene, "run.after-swap:7");
-    const whole = readFileSync(scene.file, "utf8");
-    writeFileSync(scene.file, whole.replace(/- \{name: m3.*/, "- {name: m3, ssh: 127.0.0.9:1}"));
-    const where = ["-f", scene.file, "--state-dir", scene.of("first")];
+  it.each(["resume", "rollback"])(
+    "is closed by the last line of %s if one of its nodes is lost",
+    async (command) => {
+      const scene = setUp();
+      await interruptRun(scene, "run.after-swap:7");
+      const whole = readFileSync(scene.file, "utf8");
+      writeFileSync(scene.file, whole.replace(/- \{name: m3.*/, "- {name: m3, ssh: 127.0.0.9:1}"));
+      const where = ["-f", scene.file, "--state-dir", scene.of("first")];
 
-    const { code, err } = await runCli(["resume", ...where]);
+      const { code, err } = await runCli([command, "--yes", ...where]);
 
-    expect(code, err).toBe(1);
-    const [, close = "", check = ""] = /: (perennial runs close .*) && (.*)\n$/.exec(err) ?? [];
-    const type = localShell();
-    expect((await type(close)).out).toMatch(catalogPattern(cliEn.closed));
-    expect((await type(check)).out).toContain("add --skip-unreachable");
-  });
+      expect(code, err).toBe(1);
+      const [, close = "", check = ""] = /: (perennial runs close .*) && (.*)\n$/.exec(err) ?? [];
+      const type = localShell();
+      expect((await type(close)).out).toMatch(catalogPattern(cliEn.closed));
+      expect((await type(check)).out).toContain("add --skip-unreachable");
+    },
+  );
 
   it.each([
     ["is unreachable", "- {name: m3, ssh: 127.0.0.9:1}"],

@@ -1,6 +1,6 @@
 // How `check` and `verify` report an open run whose lock is held: as running, with the holder and the host,
 // or as unknown.
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Actor } from "../../src/core/model/run/run.ts";
@@ -90,6 +90,18 @@ describe("a run whose lock is held", () => {
       }),
     );
     expect(findings[0]?.next.join(" ")).not.toContain("resume");
+  });
+
+  it("by a recently active process on an unreachable node may be interrupted", async () => {
+    for (const root of Object.values(scene.roots)) hold(root, { ...remoteActor(), host: "m3" }, Date.now());
+    const file = `${scene.file}.lost.yaml`;
+    writeFileSync(
+      file,
+      readFileSync(scene.file, "utf8").replace(/- \{name: m3.*/, "- {name: m3, ssh: 127.0.0.9:1}"),
+    );
+    const { findings } = await check("-f", file);
+    expect(findings).toMatchObject([{ code: "run-locked", params: { run, life: "silent" } }]);
+    expect(findings[0]?.next.join(" ")).toContain("resume --break-lock");
   });
 
   it("by a long inactive process on another machine may be interrupted: ask first, then break the lock", async () => {

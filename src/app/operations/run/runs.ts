@@ -8,7 +8,7 @@ import type { RunId } from "../../../core/model/run/run-state.ts";
 import type { RunSummary } from "../../../core/model/run/run.ts";
 import { refuseDamagedResume } from "../../../core/plan/rotation/damage.ts";
 import { readStageProgress } from "../../../core/plan/rotation/stage-progress.ts";
-import type { RunView } from "../../../engine/journal/derive-run.ts";
+import { isOpen, type RunView } from "../../../engine/journal/derive-run.ts";
 import { checkNoForeignOpenRun, endStaleCopies } from "../../../engine/journal/foreign-runs.ts";
 import {
   findLastUndoableRun,
@@ -105,10 +105,15 @@ export async function resume(
   } catch (error) {
     // Another operator has finished the run in the meantime.
     if (run === null && isAppError(error, "run-not-open")) return null;
-    if (isAppError(error, "host-unreachable"))
-      throw new AppError(error.code, { ...error.params, openRun: id }, { cause: error.cause });
-    throw error;
+    throw withBlockedRun(error, view);
   }
+}
+
+/** Adds an unfinished run to the error of an unreachable node, so that the advice can say how to close it. */
+export function withBlockedRun(error: unknown, view: RunView): unknown {
+  return isAppError(error, "host-unreachable") && isOpen(view)
+    ? new AppError(error.code, { ...error.params, openRun: view.run }, { cause: error.cause })
+    : error;
 }
 
 /**

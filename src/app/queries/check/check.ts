@@ -106,7 +106,10 @@ export function evaluateSnapshot(snapshot: Snapshot, withinMs: number): CheckRes
     facts === null
       ? { ...nothingRead, at, profile: cluster?.profile ?? "" }
       : checkResult(facts, { withinMs, root });
-  const runs = evaluateRuns(snapshot.runs);
+  const runs = evaluateRuns(
+    snapshot.runs,
+    unread.map(({ name }) => name),
+  );
   const findings = worstFirst([
     ...unread.map(unreachableNodeFinding),
     ...runs.findings,

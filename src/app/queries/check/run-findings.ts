@@ -27,7 +27,7 @@ interface RunOfCluster {
  * The state of the process that holds a lock:
  * - `alive`: the process is running.
  * - `heard`: the process cannot be checked from this machine, but was recently active.
- * - `silent`: the process cannot be checked from this machine, and shows no recent activity.
+ * - `silent`: the process cannot be checked from this machine, and shows no recent activity or is on an unreachable node.
  */
 type LockHolderState = "alive" | "heard" | "silent";
 
@@ -91,10 +91,16 @@ export interface RunFindings {
   readonly proved: RunInterval | null;
 }
 
-/** Returns findings about unfinished runs and unreadable journals or locks. Those from the operator's machine have no node name. */
-export function evaluateRuns(groups: readonly RunGroupState[]): RunFindings {
+/**
+ * Returns findings about unfinished runs and unreadable journals or locks. Those from the operator's machine have no node name.
+ * `unreachable` names the nodes that could not be read.
+ */
+export function evaluateRuns(
+  groups: readonly RunGroupState[],
+  unreachable: readonly string[] = [],
+): RunFindings {
   const findings = groups.flatMap(({ open, held, faults, own, now }) => [
-    ...(open ? [openFinding(open, holderAmong(held), now)] : []),
+    ...(open ? [openFinding(open, holderAmong(held), { now, unreachable })] : []),
     ...faults.map((fault) => faultFinding(fault, own)),
   ]);
   return {
@@ -124,7 +130,11 @@ function findingKey({ node, code, name, params }: AnyFinding): string {
  */
 const holderTimeoutMs = 30 * 60_000;
 
-function openFinding(open: OpenRunState, held: HeldLock | null, now: number): AnyFinding {
+function openFinding(
+  open: OpenRunState,
+  held: HeldLock | null,
+  { now, unreachable }: { readonly now: number; readonly unreachable: readonly string[] },
+): AnyFinding {
   const { run, view, cluster } = open;
   const { actor, startedAt, clusterFile: file } = view;
   const whose = {
@@ -147,8 +157,8 @@ function openFinding(open: OpenRunState, held: HeldLock | null, now: number): An
   }
   const { holder, sinceAt, what } = held.record;
   const lastActiveAt = Math.max(open.heardAt, sinceAt);
-  const isRecentlyActive = now - lastActiveAt < holderTimeoutMs;
-  const life: LockHolderState = held.life === "alive" ? "alive" : isRecentlyActive ? "heard" : "silent";
+  const isProbablyRunning = now - lastActiveAt < holderTimeoutMs && !unreachable.includes(holder.host);
+  const life: LockHolderState = held.life === "alive" ? "alive" : isProbablyRunning ? "heard" : "silent";
   const { host, pid } = holder;
   return {
     ...subject,

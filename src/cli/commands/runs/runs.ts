@@ -9,6 +9,7 @@ import {
   findRunToResume,
   refuseForeignRun,
   findRunToUndo,
+  withBlockedRun,
 } from "../../../app/operations/run/runs.ts";
 import { resumeSinglePlan } from "../../../app/operations/single-plan.ts";
 import {
@@ -101,7 +102,11 @@ export function runRollback(run: string, options: StoredRunOptions, io: Io): Pro
       const stored = await findRunToUndo(target, run);
       const interruptions = options.output === "json" ? [] : await listRollbackInterruptions(target, stored);
       if (interruptions.length > 0) io.out(renderApiInterruptions(interruptions, io.lang));
-      return (await loadCommands(stored)).rollBack(stored, { options, io, target });
+      return (await loadCommands(stored))
+        .rollBack(stored, { options, io, target })
+        .catch((error: unknown) => {
+          throw withBlockedRun(error, stored.view);
+        });
     }),
   );
 }

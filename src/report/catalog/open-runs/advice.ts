@@ -50,22 +50,14 @@ export const openRunsAdvice = {
     ],
     "run-locked": ({ params, node, tool }) => {
       if (params.canFollow) return [followHolder(tool)];
-      if (params.life === "alive") return [awaitHolder(params), checkAgain(tool)];
+      if (params.life !== "silent") return [awaitHolder(params), checkAgain(tool)];
       const runTool = toolForRun(params, tool);
       // `--break-lock` is not needed on the node itself, where Perennial can detect that the lock holder has exited.
       const option = params.own === undefined ? ` ${flags.breakLock}` : "";
-      const finish = run("finish-abandoned-run", runTool(`resume${option}`));
-      // Operators type the last line, and the run is probably still in progress.
-      if (params.life === "heard")
-        return [
-          awaitHolder(params),
-          ...when(params.own === undefined && params.cluster === undefined, finish),
-          checkAgain(tool),
-        ];
       return [
         awaitHolder(params),
         ...whereRunIs(params, node, [
-          finish,
+          run("finish-abandoned-run", runTool(`resume${option}`)),
           run("roll-back-abandoned-run", runTool(`rollback ${params.run}${option}`)),
         ]),
       ];
