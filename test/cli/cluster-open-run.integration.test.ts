@@ -229,6 +229,21 @@ describe("a run that can be neither resumed nor rolled back", () => {
     },
   );
 
+  it("is not rolled back from the machine that started it after another has closed it", async () => {
+    const scene = setUp();
+    await interruptRun(scene, "run.after-swap:7");
+    const [run = ""] = await openStateDirectory(scene.of("first")).list("runs");
+    const at = (operator: string, ...words: string[]): Promise<CliResult> =>
+      runCli([...words, "--yes", "-f", scene.file, "--state-dir", scene.of(operator)]);
+    await at("second", "runs", "close");
+    const path = join(scene.roots["m1"]!, "etc/kubernetes/pki/apiserver.crt");
+    const renewed = readFileSync(path);
+
+    expect(await at("first", "rollback", run)).toMatchObject({ code: 4 });
+
+    expect(readFileSync(path)).toEqual(renewed);
+  });
+
   it("is resumed by the last line of renew if the machine that holds the lock is lost", async () => {
     const scene = setUp();
     await interruptRun(scene, "run.after-swap:7");

@@ -89,11 +89,13 @@ describe("a run whose lock is held", () => {
         },
       }),
     );
-    expect(findings[0]?.next.join(" ")).not.toContain("resume");
+    expect(findings[0]?.next.join(" ")).not.toMatch(/perennial (?:resume|rollback)|--break-lock/);
+    expect(findings[0]?.next).toContain(en.actions["if-holder-failed"]({ host: "laptop" }));
   });
 
   it("by a recently active process on an unreachable node may be interrupted", async () => {
-    for (const root of Object.values(scene.roots)) hold(root, { ...remoteActor(), host: "m3" }, Date.now());
+    for (const root of Object.values(scene.roots))
+      hold(root, { ...remoteActor(), host: "m3.corp.example" }, Date.now());
     const file = `${scene.file}.lost.yaml`;
     writeFileSync(
       file,

@@ -157,7 +157,8 @@ function openFinding(
   }
   const { holder, sinceAt, what } = held.record;
   const lastActiveAt = Math.max(open.heardAt, sinceAt);
-  const isProbablyRunning = now - lastActiveAt < holderTimeoutMs && !unreachable.includes(holder.host);
+  const isCutOff = unreachable.some((node) => `${holder.host}.`.startsWith(`${node}.`));
+  const isProbablyRunning = now - lastActiveAt < holderTimeoutMs && !isCutOff;
   const life: LockHolderState = held.life === "alive" ? "alive" : isProbablyRunning ? "heard" : "silent";
   const { host, pid } = holder;
   return {

@@ -50,7 +50,12 @@ export const openRunsAdvice = {
     ],
     "run-locked": ({ params, node, tool }) => {
       if (params.canFollow) return [followHolder(tool)];
-      if (params.life !== "silent") return [awaitHolder(params), checkAgain(tool)];
+      if (params.life !== "silent")
+        return [
+          awaitHolder(params),
+          ...when(params.life === "heard", note("if-holder-failed", { host: params.host })),
+          checkAgain(tool),
+        ];
       const runTool = toolForRun(params, tool);
       // `--break-lock` is not needed on the node itself, where Perennial can detect that the lock holder has exited.
       const option = params.own === undefined ? ` ${flags.breakLock}` : "";

@@ -48,6 +48,8 @@ export const openRunsWords = {
           silent: `${named(params, node)} is not finished and may have been interrupted: its lock is held (${holderOf(params)}), but there has been no activity since ${formatDate(params.heardAt)}`,
         })[params.life],
       actions: {
+        "if-holder-failed": (p: Texts<"host">) =>
+          `only if ${p.host} has failed, take over its run: see "Continue from another machine" in docs/guides/resume-and-roll-back.md`,
         "finish-abandoned-run":
           "only if the process that holds the lock is no longer running, finish the run",
         "roll-back-abandoned-run":

@@ -51,6 +51,8 @@ export const openRunsWords: Translation<typeof englishWords> = {
           silent: `${named(params, node)}尚未结束，可能已中断：它的锁仍被持有（${holderOf(params)}），而 ${date(params.heardAt)} 之后没有任何活动`,
         })[params.life],
       actions: {
+        "if-holder-failed": (p) =>
+          `仅当 ${p.host} 已故障时，接管其运行：参见 docs/zh/guides/resume-and-roll-back.md 中的“在另一台机器上继续”`,
         "finish-abandoned-run": "仅当持有锁的进程已不存在时，完成该运行",
         "roll-back-abandoned-run": "或者，仅当持有锁的进程已不存在时，回滚该运行",
       },
