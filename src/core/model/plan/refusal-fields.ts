@@ -134,8 +134,10 @@ interface RefusalFields<E> {
   "node-unreachable": ForNodes & Cause & { readonly canBeSkipped: boolean; readonly error?: E };
   /** `path` is where the kubelet expects the manifest. */
   "manifest-missing": ForNodes & { readonly path: string; readonly component: string };
-  /** `slots` are processes, endpoints, files or API resources. With `mayBeHung`, `--accept-outage` treats them as down. */
-  /** `needsRuntime` is set for a static pod that no container runtime could be asked about. */
+  /**
+   * `slots` are processes, endpoints, files or API resources. With `mayBeHung`, `--accept-outage` treats them as down.
+   * `needsRuntime` is set for a static pod that no container runtime could be asked about.
+   */
   "not-observed": ForSlots & Cause & { readonly mayBeHung: boolean; readonly needsRuntime?: true };
   /** `nodes` are unreachable. */
   "quorum-out-of-reach": ForNodes & PartialQuorum;
