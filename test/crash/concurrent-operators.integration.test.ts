@@ -55,8 +55,10 @@ describe.concurrent("a second operator", () => {
         expect(second.err.split("\n").at(-2)).toBe(
           `hint: ${en.actions["follow-holder"]}: perennial runs follow --root ${root}`,
         );
+        // A new run cannot start while one is unfinished, even if it breaks the lock.
+        const breakLock = args[0] === "renew" ? "resume-with-live-lock" : "break-live-lock";
         expect(second.err).toContain(
-          `hint: ${en.actions["kill-and-resume"]}: perennial resume --root ${root}\nhint: ${en.actions["break-live-lock"]({ option: "--break-lock" })}\n`,
+          `hint: ${en.actions["kill-and-resume"]}: perennial resume --root ${root}\nhint: ${en.actions[breakLock]({ option: "--break-lock" })}\n`,
         );
       }
       expect(wholeTree(root)).toEqual(before);
