@@ -10,6 +10,7 @@ import {
   type RunningCommand,
   startCommand,
 } from "./process.ts";
+import { saveLogs } from "./save-logs.ts";
 
 const checkout = resolve(import.meta.dirname, "../../..");
 
@@ -67,6 +68,8 @@ export async function startHosts(script: string, env: Readonly<Record<string, st
     startCommand([file, ...args], { ...options, env: { ...env, ...options.env, HA_DIR: directory } });
   const run: Hosts["run"] = async (args, options) =>
     requireSuccess(`${script} ${args.join(" ")}`, await start(args, options).result);
+  const ssh: Hosts["ssh"] = (host, command, options) => start(["ssh", host, command], options).result;
+  const readNodes = (): readonly string[] => readSetting(directory, "NODES").split(" ");
   const down = given ? () => Promise.resolve() : removeAtExit(file, directory);
 
   const kind = JSON.stringify([script, env]);
@@ -82,18 +85,19 @@ export async function startHosts(script: string, env: Readonly<Record<string, st
       setReusable(true);
     }
   } catch (error) {
+    if (existsSync(join(directory, "settings"))) await saveLogs({ directory, nodes: readNodes(), ssh });
     await down();
     throw error;
   }
   return {
     directory,
-    nodes: readSetting(directory, "NODES").split(" "),
+    nodes: readNodes(),
     controlPlane: readSetting(directory, "CONTROL").split(" "),
     version: readSetting(directory, "VERSION"),
     path: (host, path) => join(directory, host, path),
     start,
     run,
-    ssh: (host, command, options) => start(["ssh", host, command], options).result,
+    ssh,
     exec: (host, command, options) => run(["ssh", host, command], options),
     net: (argv, options) => start(["net", ...argv], options).result,
     expire: async (...flags) => void (await run(["expire", ...flags])),

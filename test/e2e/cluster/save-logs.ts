@@ -1,7 +1,13 @@
-// Keeps the logs of a cluster on which a test has failed, because the failure may not happen again.
+// Keeps the logs of a cluster on which `up` or a test has failed, because the failure may not happen again.
 import { copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import type { Hosts } from "./hosts.ts";
+import type { CommandResult } from "./process.ts";
+
+interface LogSource {
+  readonly directory: string;
+  readonly nodes: readonly string[];
+  ssh(host: string, command: string): Promise<CommandResult>;
+}
 
 const commands = {
   "journal.log": "journalctl --no-pager -o short-iso-precise",
@@ -9,8 +15,8 @@ const commands = {
   "connections.log": "conntrack -L",
 };
 
-/** Saves the logs of every host, or the reason why they cannot be read, and returns their directory. */
-export async function saveLogs(hosts: Hosts): Promise<string> {
+/** Saves the logs of every host, or the reason why they cannot be read, and prints their directory. */
+export async function saveLogs(hosts: LogSource): Promise<void> {
   const directory = resolve(import.meta.dirname, "../../../.cache/e2e-failures", new Date().toISOString());
   mkdirSync(directory, { recursive: true });
   for (const name of ["perennial.log", "load.log", "haproxy.log"])
@@ -23,5 +29,5 @@ export async function saveLogs(hosts: Hosts): Promise<string> {
     }),
   );
   await Promise.all(saves);
-  return directory;
+  console.error(`The logs of the cluster are in ${directory}`);
 }

@@ -24,7 +24,7 @@ export function useCluster<T extends Hosts>(start: () => Promise<T>): (options?:
     if (task.result?.state !== "fail" || current === null) return;
     // Vitest prints the errors only after the last test of the file, which can take an hour.
     for (const { message } of task.result.errors ?? []) console.error(message);
-    console.error(`The logs of the cluster are in ${await saveLogs(current)}`);
+    await saveLogs(current);
     await release();
   });
   afterAll(async () => {
