@@ -16,6 +16,7 @@ verify_kubelets_setting() {
 deploy_production() {
   local pki=$WORK/production
   mkdir "$pki"
+  wait_for "the API servers reach the aggregated API" 120 each "$CONTROL" serves_openapi
   { object v1 Namespace prod && volume_definition && coredns_objects; } | kube apply -f - >/dev/null
   wait_for "the kubelets have serving certificates" 60 approve_serving_csrs
 
@@ -32,6 +33,9 @@ deploy_production() {
   policy_webhook "$pki/ca.crt" | kube apply -f - >/dev/null
   start_traffic
 }
+
+# An API server blocks /openapi/v3, and thus `kubectl apply`, while it connects to an aggregated API that its node cannot reach yet.
+serves_openapi() { aggregated_api_responds "$1" && kube_at "$1" get --raw /openapi/v3 >/dev/null; }
 
 # The cluster has no approver for these requests, as with kubeadm's defaults.
 approve_serving_csrs() {
