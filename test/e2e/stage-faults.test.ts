@@ -1,6 +1,6 @@
 // A run with three stages is killed, disturbed and cut off from its API on a real cluster.
 import { existsSync, rmSync } from "node:fs";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { needs } from "../support/prerequisites.ts";
 import { storedFiles } from "./cluster/stored-files.ts";
 import { startTkeStack, type TkeStack } from "./cluster/tkestack.ts";
@@ -15,8 +15,9 @@ async function readCopies(cluster: TkeStack): Promise<readonly string[]> {
   const get = (object: readonly string[], path: string) =>
     cluster.kubectl(["get", ...object, "-o", `jsonpath={${path}}`]);
   const decode = (text: string): string => Buffer.from(text, "base64").toString();
-  const credential = (field: string) => get(["clustercredential", "cc-global"], field);
-  await expect.poll(() => credential(".clusterName"), { interval: 1000 }).toBe("global");
+  // An availability check that dialed the platform API's previous pod can mark the API unavailable after it has responded.
+  const credential = (field: string) =>
+    vi.waitFor(() => get(["clustercredential", "cc-global"], field), { timeout: 180_000, interval: 1000 });
   const pair = [String.raw`.data.etcd\.crt`, String.raw`.data.etcd\.key`];
   return Promise.all([
     ...pair.map((path) => get(["-n", "tke", "configmap", "certs"], path)),
