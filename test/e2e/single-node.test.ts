@@ -32,6 +32,17 @@ async function findingsOn(cluster: Cluster): Promise<readonly unknown[]> {
     .findings;
 }
 
+/** Waits until the scheduler and the controller manager have both renewed their leases. */
+async function waitForLeaders(cluster: Cluster): Promise<void> {
+  const since = Date.now();
+  const leases = ["-n", "kube-system", "leases", "kube-scheduler", "kube-controller-manager"];
+  const areRenewed = async () => {
+    const times = await cluster.kubectl(["get", ...leases, "-o", "jsonpath={.items[*].spec.renewTime}"]);
+    return times.split(" ").map((time) => Date.parse(time) > since);
+  };
+  await expect.poll(areRenewed, patiently).toEqual([true, true]);
+}
+
 /** Runs `diagnose` on the node's own logs. `open` are the causes that it has not ruled out. */
 async function diagnose(cluster: Cluster) {
   const { code, out } = await cluster.ssh("m1", "perennial diagnose -o json");
@@ -190,7 +201,9 @@ describe("a single node", needs("cluster"), () => {
 
       expect(output).toContain("loopback");
       expect(await loopbackCertificate()).not.toBe(before);
-      expect(await cluster.ssh("m1", "perennial verify")).toMatchObject({ code: 0 });
+      // The API server's restart can outlast the renewal deadline of the leaders. They then exit, and the kubelet restarts them.
+      await waitForLeaders(cluster);
+      await cluster.exec("m1", "perennial verify");
     },
   );
 
