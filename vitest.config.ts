@@ -31,6 +31,7 @@ function isRequested(name: "e2e" | "quick" | "release"): boolean {
 
 /** The settings of all projects. */
 const common = {
+  runner: "test/support/spawn-failures.ts",
   setupFiles: ["test/support/audit-file.ts", "test/support/each-file.ts"],
   // A process per core: descriptors, signals and native locks of one test are not another's, which they would be with threads.
   pool: "forks",
@@ -44,7 +45,7 @@ const common = {
   testTimeout: 600_000,
   hookTimeout: 600_000,
   // Each tier is a separate vitest process. With the cache, only the first one compiles the sources.
-  experimental: { fsModuleCache: true },
+  fsModuleCache: true,
   expect: { poll: { timeout: 180_000, interval: 20 } },
 } as const;
 

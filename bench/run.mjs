@@ -1,5 +1,5 @@
 // @ts-check
-// `npm run bench`: compiles the benchmarks, because Node.js 20 cannot run TypeScript, and starts main.ts.
+// `npm run bench`: bundles the benchmarks like the product, so that they measure the code as it is shipped, and starts main.ts.
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";

@@ -6,6 +6,7 @@ export const bundleOptions = {
   minify: true,
   platform: "node",
   format: "cjs",
+  // The package for glibc 2.17 includes Node.js 20.
   target: "node20",
   // The loader runs a bundle as a script without import(), so separate bundles and lazily loaded built-in modules use require().
   supported: { "dynamic-import": false },

@@ -4,9 +4,7 @@
 // Helm chart's alert rules; the build does not.
 // `--check` only compares, for the tests.
 import { createHash } from "node:crypto";
-import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parse } from "yaml";
 
@@ -79,37 +77,11 @@ function shellSource() {
   ].join("\n");
 }
 
-/** Returns the generated pages of the reference and the files of the chart. Their generators are TypeScript, so they are bundled first. */
+/** Returns the generated pages of the reference and the files of the chart. */
 async function loadReferencePages() {
-  const { build } = await import("esbuild");
-  const directory = mkdtempSync(join(tmpdir(), "perennial-reference-"));
-  const outfile = join(directory, "pages.cjs");
-  // The commands' implementations are imported on demand and never run here.
-  const skipDynamicImports = {
-    name: "skip-dynamic-imports",
-    setup: (bundler) =>
-      bundler.onResolve({ filter: /\.ts$/ }, ({ kind, path, resolveDir }) =>
-        kind === "dynamic-import" && /\/cli\/(?:commands\/|main\.ts$)/.test(join(resolveDir, path))
-          ? { external: true }
-          : null,
-      ),
-  };
-  try {
-    await build({
-      stdin: {
-        contents: 'export * from "./reference/pages.ts"; export * from "./chart-files.ts";',
-        resolveDir: import.meta.dirname,
-      },
-      outfile,
-      bundle: true,
-      platform: "node",
-      plugins: [skipDynamicImports],
-    });
-    const { referencePages, listChartFiles } = createRequire(import.meta.url)(outfile);
-    return [...referencePages(root), ...listChartFiles(root)];
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  const { referencePages } = await import("./reference/pages.ts");
+  const { listChartFiles } = await import("./chart-files.ts");
+  return [...referencePages(root), ...listChartFiles(root)];
 }
 
 /** Writes the files that are out of date. The others are not touched, because another process may be reading them. */
@@ -120,7 +92,7 @@ export function generate(files = targets) {
   }
 }
 
-if (process.argv[1] === import.meta.filename) {
+if (import.meta.main) {
   if (!process.argv.includes("--check")) {
     generate();
     generate(await loadReferencePages());

@@ -13,6 +13,7 @@ import { join, resolve } from "node:path";
 import { rootCertificates } from "node:tls";
 import { parseArgs } from "node:util";
 import { billOfMaterials } from "./bill-of-materials.mjs";
+import { imageNode } from "./bundled-node.mjs";
 import { packagesIn } from "./licences.mjs";
 import { locateProgram, programs } from "./programs.mjs";
 import { ensureDependencies } from "./setup.mjs";
@@ -20,7 +21,7 @@ import { librariesOf, readSystemFile } from "./shared-libraries.mjs";
 
 ensureDependencies();
 const { imageArchive } = await import("./image-archive.mjs");
-const { commonFiles, entriesOf, licences, nodeFiles, nodeNotice, nodeVersion, sourceDate, version } =
+const { commonFiles, entriesOf, licences, nodeFiles, nodeNotice, sourceDate, version } =
   await import("./package-files.mjs");
 const { tar } = await import("./tar.mjs");
 
@@ -87,13 +88,13 @@ try {
   mkdirSync(values.out, { recursive: true });
   const mtime = sourceDate();
   // Node.js comes first, so that an unsupported release is refused before the build.
-  const node = nodeFiles(platform, folder, values["node-binary"]);
+  const node = nodeFiles(imageNode, platform, folder, values["node-binary"]);
   const { files, metafiles } = await commonFiles(folder);
   const libraries = collectBinaries(node[0], folder);
   const bill = billOfMaterials({
     version,
     created: new Date(mtime * 1000),
-    nodeVersion,
+    nodeVersion: imageNode.version,
     packages: packagesIn(root, metafiles),
     libraries,
     certificates: { count: rootCertificates.length, from: process.versions.node },
@@ -104,14 +105,14 @@ try {
     ...libraries.flatMap(({ file, licence }) => (licence === null ? [file] : [file, licence])),
     ...node.map((file) => ({ ...file, path: `${home}${file.path}` })),
   ];
-  const tool = [...files, licences(folder, [nodeNotice]), text("perennial.cdx.json", bill)];
+  const tool = [...files, licences(folder, [nodeNotice(imageNode)]), text("perennial.cdx.json", bill)];
   const { bytes, digest } = imageArchive({
     name: "perennial",
     version,
     created: new Date(mtime * 1000),
     layers: [
       // Layers that rarely change come first, so that they are reused when only Perennial changes.
-      { what: `Node.js ${nodeVersion}`, bytes: tar(entriesOf(runtime), mtime) },
+      { what: `Node.js ${imageNode.version}`, bytes: tar(entriesOf(runtime), mtime) },
       { what: `Perennial ${version}`, bytes: tar(entriesOf(tool, home), mtime) },
     ],
     config: {

@@ -3,13 +3,11 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { bundle } from "./bundle.mjs";
-import { bundledNode, checkNodeSupport, nodeChecksums } from "./bundled-node.mjs";
+import { checkNodeSupport } from "./bundled-node.mjs";
 import { generate } from "./generate.mjs";
 import { licenceSection } from "./licences.mjs";
 import { run } from "./run.mjs";
 import { findSourceCommit } from "./source-commit.mjs";
-
-export const nodeVersion = bundledNode.version;
 
 const root = resolve(import.meta.dirname, "..");
 export const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
@@ -79,23 +77,23 @@ export async function commonFiles(folder) {
   return { files, metafiles };
 }
 
-/** Returns the Node.js binary and its license, from npm's package or from the binary `given` and the LICENSE next to it. */
-export function nodeFiles(platform, folder, given) {
+/** Returns the binary of a Node.js release and its license, from npm's package or from the binary `given` and the LICENSE next to it. */
+export function nodeFiles(release, platform, folder, given) {
   if (given !== undefined) return nodeWith(given, join(dirname(given), "LICENSE"));
-  const warning = checkNodeSupport({ sourceTime: sourceDate() * 1000, now: Date.now() });
+  const warning = checkNodeSupport({ sourceTime: sourceDate() * 1000, now: Date.now() }, release);
   if (warning !== null) console.warn(`warning: ${warning}`);
   const home = join(folder, platform);
   mkdirSync(home);
   writeFileSync(join(home, "package.json"), "{}\n");
   const name = `node-${platform}`;
   const words = ["install", "--no-save", "--no-package-lock", "--ignore-scripts", "--force", "--no-audit"];
-  run("npm", [...words, "--no-fund", "--loglevel=error", "--prefix", home, `${name}@${nodeVersion}`]);
+  run("npm", [...words, "--no-fund", "--loglevel=error", "--prefix", home, `${name}@${release.version}`]);
   const found = join(home, "node_modules", name);
   const files = nodeWith(join(found, "bin/node"), join(found, "LICENSE"));
   const checksum = createHash("sha256").update(files[0].bytes).digest("hex");
-  if (checksum !== nodeChecksums[platform])
+  if (checksum !== release.checksums[platform])
     throw new Error(
-      `the binary of ${name}@${nodeVersion} has the SHA-256 ${checksum}, not the one in scripts/bundled-node.mjs`,
+      `the binary of ${name}@${release.version} has the SHA-256 ${checksum}, not the one in scripts/bundled-node.mjs`,
     );
   return files;
 }
@@ -107,11 +105,13 @@ function nodeWith(program, licence) {
   ];
 }
 
-/** The section of THIRD-PARTY-LICENSES for `nodeFiles`. */
-export const nodeNotice = {
-  title: `Node.js ${nodeVersion}`,
-  text: "Its licence, with those of the parts that it brings, is in node/LICENSE.",
-};
+/** Returns the section of THIRD-PARTY-LICENSES for `nodeFiles`. */
+export function nodeNotice(release) {
+  return {
+    title: `Node.js ${release.version}`,
+    text: "Its licence, with those of the parts that it brings, is in node/LICENSE.",
+  };
+}
 
 /** Returns the THIRD-PARTY-LICENSES file. It covers the bundled packages, followed by the `notices` of the runtime. */
 export function licences(folder, notices) {

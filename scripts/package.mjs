@@ -12,6 +12,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { gzipSync } from "node:zlib";
+import { packageNode } from "./bundled-node.mjs";
 import { CondaError } from "./conda.mjs";
 import { fetchGlibc217Node, glibc217Platform } from "./glibc217-node.mjs";
 import { ensureDependencies } from "./setup.mjs";
@@ -36,7 +37,10 @@ const platforms = values.platform ?? ["any", "linux-x64", "linux-arm64", glibc21
 function fetchRuntime(platform, folder) {
   if (platform === "any") return { files: [], notices: [] };
   if (platform !== glibc217Platform)
-    return { files: nodeFiles(platform, folder, values["node-binary"]), notices: [nodeNotice] };
+    return {
+      files: nodeFiles(packageNode, platform, folder, values["node-binary"]),
+      notices: [nodeNotice(packageNode)],
+    };
   try {
     return fetchGlibc217Node(folder);
   } catch (error) {

@@ -141,7 +141,7 @@ function bundled(folder) {
     bundle: true,
     platform: "node",
     format: "cjs",
-    target: "node20",
+    target: "node26",
     logLevel: "error",
   });
   return outfile;

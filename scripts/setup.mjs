@@ -7,10 +7,9 @@ const root = resolve(import.meta.dirname, "..");
 
 /** Static imports are resolved before this call, so the caller must load dependencies with `import()` after it. */
 export function ensureDependencies() {
-  const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-  if (major < 20 || (major === 20 && minor < 19)) {
+  if (Number.parseInt(process.versions.node, 10) < 26) {
     console.error(
-      `error: Node.js ${process.versions.node} is too old\nhint: Perennial needs Node.js 20.19 or newer`,
+      `error: Node.js ${process.versions.node} is too old\nhint: Perennial needs Node.js 26 or newer`,
     );
     process.exit(1);
   }

@@ -25,7 +25,6 @@ ensureDependencies();
 fetchPrograms(["etcd"]);
 run(process.execPath, [join(root, "scripts/build.mjs")], { cwd: root });
 
-const { build } = await import("esbuild");
 const folder = mkdtempSync(join(tmpdir(), "perennial-demo-"));
 const node = join(folder, "m1");
 // Keep the name short, because the lab's socket paths have a length limit.
@@ -149,17 +148,7 @@ async function demonstrateLive() {
 }
 
 async function makeNode() {
-  const outfile = join(folder, "demo.mjs");
-  await build({
-    entryPoints: [join(root, "src/lab/demo.ts")],
-    outfile,
-    bundle: true,
-    platform: "node",
-    format: "esm",
-    target: "node20",
-    logLevel: "warning",
-  });
-  const { makeExpiredControlPlane } = await import(outfile);
+  const { makeExpiredControlPlane } = await import("../src/lab/demo.ts");
   await makeExpiredControlPlane(node, Date.now());
 }
 

@@ -1,11 +1,5 @@
 // Builds reproducible tar archives for releases with the product's tar writer.
-import { readFileSync } from "node:fs";
-import { transformSync } from "esbuild";
-
-// Node.js 20 cannot import TypeScript.
-const source = readFileSync(new URL("../src/core/codec/tar.ts", import.meta.url), "utf8");
-const { code } = transformSync(source, { loader: "ts" });
-const { tarEnd, tarHeader, tarPadding } = await import(`data:text/javascript,${encodeURIComponent(code)}`);
+import { tarEnd, tarHeader, tarPadding } from "../src/core/codec/tar.ts";
 
 /**
  * Returns a tar archive of `entries`, in the given order. Each has a `path` (ending in `/` for a directory), a `mode` and, for a

@@ -32,6 +32,7 @@ process.env["GOGC"] ??= "400";
 
 const types = [
   [bin("tsc"), "--noEmit"],
+  [bin("tsc"), "--noEmit", "-p", join(root, "src")],
   [bin("tsc"), "--noEmit", "-p", join(root, "web")],
 ];
 const style = [

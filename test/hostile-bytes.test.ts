@@ -2,7 +2,7 @@
 // memory. PERENNIAL_FUZZ_SECONDS=600 runs each parser for that long, with a new seed every time.
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parseCluster } from "../src/app/target/cluster-files.ts";
 import { parseCollectedText } from "../src/core/checks/collected/collected-text.ts";
@@ -172,13 +172,13 @@ async function readsOrReports(parse: (bytes: Uint8Array) => unknown, bytes: Uint
 describe("corrupted input", () => {
   it.each(parsers)("%s are parsed, or rejected with a descriptive error", async (_, samples, parse) => {
     for (const sample of samples) await parse(sample);
-    const property = fc.asyncProperty(fc.constantFrom(...samples), damages, (sample, all) =>
+    const property = fc.property(fc.constantFrom(...samples), damages, (sample, all) =>
       readsOrReports(parse, all.reduce(damaged, sample)),
     );
     await fc.assert(
       property,
       seconds > 0
-        ? { seed, numRuns: 1e9, interruptAfterTimeLimit: seconds * 1000 }
+        ? { seed, numRuns: 1e9, plugins: [fc.interruptAfterTimeLimit(seconds * 1000)] }
         : { seed, numRuns: sampleSize(150) },
     );
   });

@@ -2,13 +2,14 @@
 // (another version of Node.js) only costs time. The build creates the bundle and the cache together; nothing is written at run
 // time.
 "use strict";
-const [major, minor] = process.versions.node.split(".").map(Number);
-if (major < 20 || (major === 20 && minor < 19)) {
+// The self-contained packages include an older Node.js, which runs on more hosts.
+const isBundledNode = process.execPath === __dirname.replace(/[^/]+$/, "node/node");
+if (Number.parseInt(process.versions.node, 10) < 26 && !isBundledNode) {
   const locale = process.env.LC_ALL || process.env.LC_MESSAGES || process.env.LANG || "";
   console.error(
     locale.startsWith("zh")
-      ? `error: Node.js ${process.versions.node} 版本过低\nhint: Perennial 需要 Node.js 20.19 或更高版本；也可以使用自带 Node.js 的安装包（CentOS 7 请用 linux-x64-glibc217）`
-      : `error: Node.js ${process.versions.node} is too old\nhint: Perennial needs Node.js 20.19 or newer; the self-contained package includes it (for CentOS 7: linux-x64-glibc217)`,
+      ? `error: Node.js ${process.versions.node} 版本过低\nhint: Perennial 需要 Node.js 26 或更高版本；也可以使用自带 Node.js 的安装包（CentOS 7 请用 linux-x64-glibc217）`
+      : `error: Node.js ${process.versions.node} is too old\nhint: Perennial needs Node.js 26 or newer; the self-contained package includes it (for CentOS 7: linux-x64-glibc217)`,
   );
   process.exit(1);
 }

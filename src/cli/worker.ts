@@ -26,7 +26,7 @@ export async function runWorker(main: Main, terminal: Io): Promise<number> {
   });
   (current as AbortController | null)?.abort("SIGTERM");
   await finished;
-  if (process.connected) process.disconnect();
+  if (process.connected) process.disconnect?.();
   return exitCodes.ok;
 }
 

@@ -231,7 +231,7 @@ function writeAuthorities(tree: TreeWriter, { pkiDir }: LabNode, authorities: La
     tree.secret(`${pkiDir}/${name}.key`, keyPem(pair));
   }
   const publicKey = createPublicKey(serviceAccount.keyObject).export({ type: "spki", format: "pem" });
-  tree.secret(`${pkiDir}/sa.pub`, publicKey.toString());
+  tree.secret(`${pkiDir}/sa.pub`, publicKey);
   tree.secret(`${pkiDir}/sa.key`, keyPem({ key: serviceAccount }));
 }
 

@@ -13,7 +13,7 @@ export async function serveGrpc(socket: string, handler: GrpcHandler): Promise<v
   rmSync(socket, { force: true });
   const server = createServer();
   server.on("session", (session) => session.on("error", () => {}));
-  server.on("stream", (stream, headers) => {
+  server.on("stream", (stream: ServerHttp2Stream, headers) => {
     const chunks: Buffer[] = [];
     // The client may have disconnected.
     stream.on("error", () => {});

@@ -72,6 +72,6 @@ export async function installServiceAccountKey({ root, layout }: Site): Promise<
   if (layout.serviceAccount === undefined) return;
   const key = await makeKey(layout.keySpec ?? "ECDSA-P256");
   const publicKey = createPublicKey(key.keyObject).export({ type: "spki", format: "pem" });
-  writeText(root, layout.serviceAccount.publicKey, publicKey.toString());
+  writeText(root, layout.serviceAccount.publicKey, publicKey);
   writeText(root, layout.serviceAccount.privateKey, toText(keyPem({ key })));
 }

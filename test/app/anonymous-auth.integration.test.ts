@@ -67,7 +67,7 @@ describe("an API server with --anonymous-auth=false", needs("api-server", "opens
   });
 
   it("is healthy for a client certificate of the node, and never for an anonymous request", async () => {
-    await expect.poll(checkHealth, { timeout: 180_000, interval: 500 }).toBeNull();
+    await expect.poll(() => checkHealth(), { timeout: 180_000, interval: 500 }).toBeNull();
     expect(isHealthyForScript()).toBe(true);
     expect(String((await openProbes().checkHealth(endpoint(), "/readyz"))?.reason)).toMatch(
       /^\/readyz returns 401/,

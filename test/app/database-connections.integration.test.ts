@@ -38,6 +38,7 @@ function openStore(url: string, { files = {}, environment = {} }: Setup = {}) {
     const socket = await local(target.kind === "tcp" ? { ...target, host: "127.0.0.1" } : target, signal);
     const writable = new PassThrough().on("data", (chunk: Buffer) => void sent.push(chunk));
     writable.once("close", () => socket.destroy()).pipe(socket);
+    // @ts-expect-error -- @types/node omits the documented pair of Node.js streams.
     return Duplex.from({ readable: socket, writable });
   };
   const options = { node: "manager", environment, dial, canConnect: true, isOneOfMany: false };

@@ -42,7 +42,7 @@ const reader = await makeLeaf(oldCa, "ECDSA-P256", {
 });
 const toPem = (pair: LabPair): string => Buffer.from(certificatePem(pair)).toString();
 const toPublicPem = ({ key }: LabPair): string =>
-  String(createPublicKey(key.keyObject).export({ type: "spki", format: "pem" }));
+  createPublicKey(key.keyObject).export({ type: "spki", format: "pem" });
 const [oldPem, newPem] = [toPem(oldCa), toPem(newCa)];
 const keys = [
   { name: "ca", oldPem, newPem },

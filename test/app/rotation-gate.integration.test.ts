@@ -56,7 +56,12 @@ const tunnel: Dial = async (target) => {
 /** A timer whose every pause takes a minute, without waiting. */
 function fastTimer(): Timer {
   let elapsed = 0;
-  return { elapsedMs: () => elapsed, sleep: async () => void (await Promise.resolve((elapsed += 60_000))) };
+  return {
+    elapsedMs: () => elapsed,
+    sleep: async () => {
+      await Promise.resolve((elapsed += 60_000));
+    },
+  };
 }
 
 interface Scenario {
@@ -296,7 +301,9 @@ describe("the gate at a fake kubelet", () => {
       await servingPair(stranger, valid),
       (request, response) => {
         const socket = request.socket as TLSSocket;
-        const [status, body] = respond(socket.authorized ? socket.getPeerCertificate().subject.CN : null);
+        const [status, body] = respond(
+          socket.authorized ? String(socket.getPeerCertificate().subject.CN) : null,
+        );
         response.writeHead(status).end(body);
       },
       { requestCert: true, rejectUnauthorized: false, ca: pem(second) },

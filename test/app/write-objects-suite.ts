@@ -103,8 +103,9 @@ export function describeWriteObjects(shared: SharedApiServer): void {
       const intents: number[] = [];
 
       const { outcomes, view } = await write(world, edits, {
-        onHit: (point) =>
-          void (point === "object.before-write" && intents.push(readJournal().split('"intent"').length - 1)),
+        onHit: (point) => {
+          if (point === "object.before-write") intents.push(readJournal().split('"intent"').length - 1);
+        },
       });
 
       expect(outcomes).toEqual(["denied", "conflict", "written"]);
@@ -156,7 +157,9 @@ export function describeWriteObjects(shared: SharedApiServer): void {
     it("writes nothing after it has lost the lock", async () => {
       const [world, ref] = [new MemoryWorld(), await createSecret("fenced")];
       const writing = write(world, [await edit("a", ref, token, null)], {
-        onHit: async (point) => void (point === "object.before-write" && (await write(world, []))),
+        onHit: async (point) => {
+          if (point === "object.before-write") await write(world, []);
+        },
       });
       await expect(writing).rejects.toMatchObject({ code: "lock-lost" });
       expect(await read(ref, token)).toBe(old);

@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { copyFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeAll, describe, expect, it } from "vitest";
 import { fileAddress } from "../../src/core/model/address.ts";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
@@ -208,7 +208,7 @@ describe("following the next step", () => {
       async () => {
         const damages = fc.array(damageOf(nodes), { minLength: 1, maxLength: 4 });
         await fc.assert(
-          fc.asyncProperty(damages, (chosen) => follow(nodes, chosen)),
+          fc.property(damages, (chosen) => follow(nodes, chosen)),
           { seed, numRuns },
         );
       },

@@ -73,7 +73,9 @@ export function startNode(directory: string, namespaces: Namespaces, program: st
       stdio: "ignore",
     }).unref();
   }
-  return async () => void (await stopLabProcesses(lab, () => true));
+  return async () => {
+    await stopLabProcesses(lab, () => true);
+  };
 }
 
 export async function waitForNode(run: Command): Promise<void> {

@@ -128,7 +128,7 @@ describe("a killed run", () => {
   it("still completes and rolls back when the resume is killed repeatedly", async () => {
     const hit = fc.nat({ max: 250 });
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.nat({ max: trace.run.length - 1 }),
         fc.array(hit, { minLength: 1, maxLength: 3 }),
         fc.boolean(),

@@ -1,5 +1,5 @@
 // Automatic renewals, and the failures after which they stop.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { AnyFinding } from "../../src/core/model/checks/finding.ts";
 import { defaultRenewalPolicy, type RenewalPolicy } from "../../src/core/model/cluster/renewal-policy.ts";
@@ -109,14 +109,14 @@ it("does not retry a run that a safety check stopped", async () => {
   expect(started).toEqual(["perennial"]);
 });
 
-it("never approves the renewal of an unlisted CA or an outage of etcd automatically", () => {
+it("never approves the renewal of an unlisted CA or an outage of etcd automatically", async () => {
   const names = fc.uniqueArray(fc.constantFrom("ca", "etcd-ca", "front-proxy-ca"));
   const policies = fc.record({
     leaves: fc.constantFrom("ask" as const, "alone" as const),
     authorities: names,
   });
   const plan = fc.record({ certificates: fc.nat(40), authorities: names, mustAllow: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(policies, plan, (own, facts) => {
       const policy: RenewalPolicy = { ...defaultRenewalPolicy, ...own };
       const isAllowed = isAllowedByPolicy(policy, facts);

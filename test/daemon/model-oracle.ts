@@ -65,7 +65,9 @@ export function createOracle(maxAutomaticRuns: number) {
   const listed = new Set<string>();
   const rejections = new Map<FakeCluster, number>();
   const tamperedAt = new Map<FakeCluster, number>();
-  const demand = (holds: boolean, violation: string): void => void (holds || violations.push(violation));
+  const demand = (holds: boolean, violation: string): void => {
+    if (!holds) violations.push(violation);
+  };
   const isUnnoticed = (cluster: FakeCluster, now: number): boolean =>
     now < (tamperedAt.get(cluster) ?? 0) + maxScanAgeMs;
 

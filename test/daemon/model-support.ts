@@ -1,5 +1,5 @@
 // The set-up that model.test.ts and model.integration.test.ts share.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect } from "vitest";
 import { tryParseSelector } from "../../src/core/model/cluster/labels.ts";
 import { listNotifications, startFleet } from "./fake-fleet.ts";
@@ -23,13 +23,13 @@ export const seeds = Array.from(
 );
 const eventsPerSeed = 80;
 
-function createChooser(seed: number): Choose {
-  const numbers = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: eventsPerSeed * 10 });
+async function createChooser(seed: number): Promise<Choose> {
+  const numbers = await fc.sample(fc.noBias(fc.nat()), { seed, numRuns: eventsPerSeed * 10 });
   return (choices) => choices[numbers.pop()! % choices.length]!;
 }
 
 export async function createWorld(seed: number, database?: SharedDatabase): Promise<World> {
-  const choose = createChooser(seed);
+  const choose = await createChooser(seed);
   const maxAutomaticRuns = choose([1, 1, 2]);
   const oracle = createOracle(maxAutomaticRuns);
   const windows = choose(windowChoices);

@@ -47,7 +47,9 @@ it(
 
 it("delivers a pending message after kill -9 (fault 15)", async ({ onTestFinished }) => {
   const { start, killAll } = createReplicaSet();
-  onTestFinished(async () => void (await killAll()));
+  onTestFinished(async () => {
+    await killAll();
+  });
   const [hook, directory] = [await startReceiver(), freshFolder()];
   hook.reply = () => ({ status: 503 });
   await writeDueCluster(directory, "lab");

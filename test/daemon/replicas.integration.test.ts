@@ -153,7 +153,9 @@ describe("three replicas", needs("postgres"), () => {
 
 it("keeps an accepted request in SQLite through kill -9", async ({ onTestFinished }) => {
   const { start, killAll } = createReplicaSet();
-  onTestFinished(async () => void (await killAll()));
+  onTestFinished(async () => {
+    await killAll();
+  });
   const directory = freshFolder();
   await writeDueCluster(directory, "prod");
   const daemon = await start({ directory, args: [] });

@@ -33,7 +33,13 @@ export async function shareSqlite(path: string): Promise<SharedDatabase> {
       }
       return rows;
     };
-    return { dialect: "sqlite", all: run, close: async () => void (await run("ROLLBACK")) };
+    return {
+      dialect: "sqlite",
+      all: run,
+      close: async () => {
+        await run("ROLLBACK");
+      },
+    };
   };
   return { open, query: all, settle: nextTurn, close };
 }

@@ -95,7 +95,9 @@ async function launch(environment: Environment, overrides: SimulatedOverrides): 
     replica: null,
     stateDirectory: null,
     random,
-    log: (level, event, fields) => void (isKilled || logs.push({ level, event, ...fields })),
+    log: (level, event, fields) => {
+      if (!isKilled) logs.push({ level, event, ...fields });
+    },
     ...overrides,
     settings: { ...defaultSettings, ...overrides.settings },
   });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { offsetAt, listWindows } from "../../src/daemon/policy/windows.ts";
 import { sampleSize } from "../support/cases.ts";
@@ -20,7 +20,7 @@ function localMinutes(zone: string, at: number): number {
   return Math.floor((((at + offsetAt(zone, at)) % 86_400_000) + 86_400_000) / minuteMs) % (24 * 60);
 }
 
-it("starts every window at its local time, or at the clock change that skips that time", () => {
+it("starts every window at its local time, or at the clock change that skips that time", async () => {
   const window = fc.record({
     days: fc.uniqueArray(fc.constantFrom(...everyDay), { minLength: 1 }),
     from: fc.integer({ min: 0, max: 24 * 60 - 1 }),
@@ -28,7 +28,7 @@ it("starts every window at its local time, or at the clock change that skips tha
     zone: fc.constantFrom(...zones),
   });
   const now = fc.integer({ min: Date.UTC(2024, 0, 1), max: Date.UTC(2040, 0, 1) });
-  fc.assert(
+  await fc.assert(
     fc.property(window, now, (own, at) => {
       fc.pre(own.from !== own.to);
       const spans = listWindows([own], at);

@@ -30,7 +30,9 @@ async function writeKubeconfigFile({ directory }: Cluster): Promise<string> {
       ["ssh", "-F", join(directory, "ssh_config"), ...forward, "m1", "echo open; sleep 900"],
       { onLine: () => onLine() },
     );
-    onTestFinished(async () => void (await tunnel.stop()));
+    onTestFinished(async () => {
+      await tunnel.stop();
+    });
   });
   const kubeconfig = readFileSync(join(directory, "kubeconfig"), "utf8").replace(
     /( +)server: .*/,

@@ -62,7 +62,9 @@ export async function createHostedNamespace(cluster: Cluster, options: HostedOpt
   }
 
   await cluster.kubectl(["create", "namespace", namespace]);
-  onTestFinished(async () => void (await cluster.kubectl(["delete", "namespace", namespace])), 180_000);
+  onTestFinished(async () => {
+    await cluster.kubectl(["delete", "namespace", namespace]);
+  }, 180_000);
   return {
     kubectl,
     values,

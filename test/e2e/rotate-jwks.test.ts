@@ -1,5 +1,5 @@
 // A system outside the cluster verifies service account tokens with a static copy of the cluster's JWKS.
-import { createPublicKey, type JsonWebKey, verify } from "node:crypto";
+import { createPublicKey, verify, type webcrypto } from "node:crypto";
 import { describe, expect, it, vi } from "vitest";
 import { needs } from "../support/prerequisites.ts";
 import { type Cluster, startCluster } from "./cluster/cluster.ts";
@@ -11,7 +11,7 @@ const jwksUri = "https://keys.invalid/jwks";
 async function acceptsNewToken(cluster: Cluster, jwks: string): Promise<boolean> {
   const token = await cluster.kubectl(["create", "token", "default"]);
   const [header, payload, signature = ""] = token.trim().split(".");
-  return (JSON.parse(jwks) as { keys: JsonWebKey[] }).keys.some((key) =>
+  return (JSON.parse(jwks) as { keys: webcrypto.JsonWebKey[] }).keys.some((key) =>
     verify(
       "sha256",
       Buffer.from(`${header}.${payload}`),

@@ -50,7 +50,9 @@ function budget(cluster: Cluster, name: string, minAvailable: number): object {
 async function createWorkloads(cluster: Cluster, items: readonly object[]): Promise<void> {
   const pair = "/etc/kubernetes/pki/etcd/healthcheck-client";
   await cluster.kubectl(["create", "namespace", "apps"]);
-  onTestFinished(async () => void (await cluster.kubectl(["delete", "namespace", "apps"])));
+  onTestFinished(async () => {
+    await cluster.kubectl(["delete", "namespace", "apps"]);
+  });
   const [cert, key] = ["crt", "key"].map((ending) => cluster.path("m1", `${pair}.${ending}`));
   await cluster.kubectl(["-n", "apps", "create", "secret", "tls", "etcd", `--cert=${cert}`, `--key=${key}`]);
   await expect

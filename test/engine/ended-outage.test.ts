@@ -17,7 +17,11 @@ const create = (options: ManyOptions = {}): ManyScene =>
   manyScene({ order: "outage", expired: false, etcdReloads: false, ...options });
 
 async function killAt({ many, plan }: ManyScene, at: Failpoint): Promise<void> {
-  const victim = many.spawn({ onHit: (point) => void (point === at && many.kill(victim)) });
+  const victim = many.spawn({
+    onHit: (point) => {
+      if (point === at) many.kill(victim);
+    },
+  });
   await runPlan(victim.ports, plan).catch(() => {});
   expect(victim.isDead).toBe(true);
   many.advance(5000);

@@ -129,9 +129,9 @@ describe("a journal", () => {
     }
   });
 
-  it("is reported as corrupt, with the line number, when any byte of a complete line changes", () => {
+  it("is reported as corrupt, with the line number, when any byte of a complete line changes", async () => {
     const all = lines(bodies);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: all.length - 1 }), fc.nat(), (index, at) => {
         const line = all[index]!;
         // Skips the checksum's framing and the line break: without them a line counts as a fragment.

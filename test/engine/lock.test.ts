@@ -148,7 +148,7 @@ const contender = fc.record({
 describe("two to four contenders in any interleaving", () => {
   it("never hold the same token, and none commits after a higher token was issued", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.scheduler(),
         fc.array(contender, { minLength: 2, maxLength: 4 }),
         async (scheduler, contenders) => {

@@ -119,7 +119,11 @@ describe("an open run", () => {
   it("is neither resumed nor rolled back without a supervisor, but gets its stopped member back", async () => {
     const { many, plan } = manyScene({ expired: false, etcdReloads: false });
     many.live("m2").behaviour("etcd").returnsAfterMs = null;
-    const victim = many.spawn({ onHit: () => void (many.log.includes("m2 stop etcd") && many.kill(victim)) });
+    const victim = many.spawn({
+      onHit: () => {
+        if (many.log.includes("m2 stop etcd")) many.kill(victim);
+      },
+    });
     await runPlan(victim.ports, plan).catch(() => {});
     expect(many.live("m2").isUp("etcd")).toBe(false);
     const before = many.trees();

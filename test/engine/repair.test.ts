@@ -42,7 +42,11 @@ const rollBack = (cluster: MemoryRepair, acceptExpired = false, process = cluste
 /** Spawns a process that runs `action` when it reaches a failpoint for the nth time. */
 function spawnWith(cluster: MemoryRepair, point: Failpoint, nth: number, action: () => void): MemoryProcess {
   let count = 0;
-  return cluster.spawn({ onHit: (hit) => void (hit === point && ++count === nth && action()) });
+  return cluster.spawn({
+    onHit: (hit) => {
+      if (hit === point && ++count === nth) action();
+    },
+  });
 }
 
 function progress({ events }: MemoryProcess): readonly string[] {

@@ -32,8 +32,7 @@ export interface Metadata {
 
 export const crt = (...pairs: readonly { readonly certificate: Certificate }[]): string =>
   pairs.map(({ certificate }) => Buffer.from(encodePem("CERTIFICATE", certificate.der)).toString()).join("");
-export const key = (pair: Pair): string =>
-  pair.key.keyObject.export({ type: "pkcs8", format: "pem" }).toString();
+export const key = (pair: Pair): string => pair.key.keyObject.export({ type: "pkcs8", format: "pem" });
 export const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
 export function tls(pair: Pair, ca?: Pair): Strings {

@@ -198,10 +198,9 @@ describe("a kubeconfig", needs("api-server", "kubectl"), () => {
         .map(shellQuote)
         .join(" ");
       const child = spawn("script", ["-qec", line, "/dev/null"], { env });
-      child.stdout.on(
-        "data",
-        (chunk: Buffer) => void (chunk.includes("Password:") && child.stdin.write(`${tokens.alice}\n`)),
-      );
+      child.stdout.on("data", (chunk: Buffer) => {
+        if (chunk.includes("Password:")) child.stdin.write(`${tokens.alice}\n`);
+      });
       const { code, out } = await finished(child);
       expect(code, out).toBe(0);
     });

@@ -108,7 +108,7 @@ async function close(): Promise<void> {
   await closeOpenRun(target, (await unfinishedRun(mainState(target)))?.run ?? "", {});
 }
 
-describe.sequential("a Deployment with a claim", { ...needs("lab", "kubernetes"), timeout: 600_000 }, () => {
+describe("a Deployment with a claim", { ...needs("lab", "kubernetes"), timeout: 600_000 }, () => {
   beforeAll(async () => {
     const { code, err } = await lab("up", "--pace", "0.1", "--key-algorithm", "ECDSA-P256");
     expect(code, err).toBe(0);

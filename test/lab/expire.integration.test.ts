@@ -52,7 +52,7 @@ function keys(): Record<string, string> {
   return Object.fromEntries(Object.entries(snapshotTree(pki)).filter(([path]) => /\.(key|pub)$/.test(path)));
 }
 
-describe.sequential("the expiry date of a lab's certificates", needs("lab"), () => {
+describe("the expiry date of a lab's certificates", needs("lab"), () => {
   beforeAll(async () => {
     const words = ["--pace", "0.05", "--key-algorithm", "ECDSA-P256", "--runtime", "docker"];
     const up = await lab("up", ...words);

@@ -43,7 +43,7 @@ function replaceProgram(host: string, name: string, script: string): () => void 
   return () => rmSync(path);
 }
 
-describe.sequential("failures on three control-plane nodes", needs("lab-hosts"), () => {
+describe("failures on three control-plane nodes", needs("lab-hosts"), () => {
   beforeAll(async () => {
     expect(await lab.up("--ipv6")).toMatchObject({ code: 0, err: "" });
   }, 900_000);

@@ -34,7 +34,7 @@ function queryEtcd(dir: string, host: string, ...words: readonly string[]): stri
   );
 }
 
-describe.sequential("hosts in separate namespaces", needs("lab-hosts"), () => {
+describe("hosts in separate namespaces", needs("lab-hosts"), () => {
   const dir = join(base, "a b");
   const ssh = (host: string, script: string): string =>
     execFileSync("ssh", ["-F", join(dir, "ssh/config"), host, script], {

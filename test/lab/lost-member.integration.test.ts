@@ -7,7 +7,7 @@ import { needs } from "../support/prerequisites.ts";
 
 const patience = { timeout: 180_000, interval: 1000 };
 
-describe.sequential("a move without one etcd member", needs("lab-hosts", "iptables"), () => {
+describe("a move without one etcd member", needs("lab-hosts", "iptables"), () => {
   const lab = new FaultLab("lost-member");
   const command = ["change-address", "--yes"];
   const etcdctl = (words: string) =>

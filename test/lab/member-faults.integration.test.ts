@@ -70,7 +70,7 @@ exit 1
   };
 }
 
-describe.sequential("three etcd members that must be restarted", needs("lab-hosts"), () => {
+describe("three etcd members that must be restarted", needs("lab-hosts"), () => {
   beforeAll(async () => {
     expect(await lab.up("--etcd-31")).toMatchObject({ code: 0, err: "" });
   }, 900_000);

@@ -14,7 +14,7 @@ import { etcdSsl } from "../support/unit-etcd.ts";
 const { from, to } = move("m1");
 const command = `perennial change-address ${from}=${to}`;
 
-describe.sequential("a moved node whose etcd is a unit", needs("lab", "systemd", "etcdctl"), () => {
+describe("a moved node whose etcd is a unit", needs("lab", "systemd", "etcdctl"), () => {
   let node: Machine;
   const readHosts = (): string => readFileSync(join(node.root, "etc/hosts"), "utf8");
   const hashFiles = () =>

@@ -125,7 +125,7 @@ async function callEtcdOld(): Promise<void> {
   writeFileSync(path, readFileSync(path, "utf8").replace("etcd:3.4.13-0", "etcd:3.1.18"));
 }
 
-describe.sequential("a single-host control plane", needs("lab"), () => {
+describe("a single-host control plane", needs("lab"), () => {
   beforeAll(async () => {
     const up = await lab("up", "--pace", "0.05", "--key-algorithm", "ECDSA-P256");
     expect(up).toMatchObject({ code: 0, err: "" });

@@ -148,214 +148,208 @@ async function serve(
   return { service, commands: () => readFileSync(log, "utf8") };
 }
 
-describe.sequential(
-  "outdated copies in a real API",
-  { ...needs("lab", "kubernetes"), timeout: 600_000 },
-  () => {
-    beforeAll(async () => {
-      expect(await lab("up", "--pace", "0.1", "--key-algorithm", "ECDSA-P256")).toMatchObject({ code: 0 });
-      const kubeconfig = join(root, "etc/kubernetes/admin.conf");
-      made.kube = await openKubeClient({ environment: {}, context: null, kubeconfig });
-      // The lab's controller-manager has no service accounts for its controllers.
-      await made.kube.create("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", {
-        metadata: { name: "controllers" },
-        roleRef: { kind: "ClusterRole", name: "cluster-admin" },
-        subjects: [{ kind: "User", name: "system:kube-controller-manager" }],
-      });
-      made.old = storedPair(root, client);
-      made.kubelet = reportPodsReady();
-    }, 900_000);
-
-    afterAll(async () => {
-      stopping.abort();
-      await lab("down");
-      await made.kubelet;
-      made.kube.close();
+describe("outdated copies in a real API", { ...needs("lab", "kubernetes"), timeout: 600_000 }, () => {
+  beforeAll(async () => {
+    expect(await lab("up", "--pace", "0.1", "--key-algorithm", "ECDSA-P256")).toMatchObject({ code: 0 });
+    const kubeconfig = join(root, "etc/kubernetes/admin.conf");
+    made.kube = await openKubeClient({ environment: {}, context: null, kubeconfig });
+    // The lab's controller-manager has no service accounts for its controllers.
+    await made.kube.create("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", {
+      metadata: { name: "controllers" },
+      roleRef: { kind: "ClusterRole", name: "cluster-admin" },
+      subjects: [{ kind: "User", name: "system:kube-controller-manager" }],
     });
+    made.old = storedPair(root, client);
+    made.kubelet = reportPodsReady();
+  }, 900_000);
 
-    it("are served by the real binaries, and the lab reports them as healthy", async () => {
-      const programs = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
-      const running = findLabProcesses(readLab(dir)).filter(({ name }) => programs.includes(name));
-      expect(running.map(({ pid }) => readlinkSync(`/proc/${pid}/exe`)).toSorted()).toEqual(
-        programs.map((name) => realpathSync(join(programPath("kubernetes"), name))),
-      );
-      expect(await lab("status")).toMatchObject({ code: 0 });
+  afterAll(async () => {
+    stopping.abort();
+    await lab("down");
+    await made.kubelet;
+    made.kube.close();
+  });
+
+  it("are served by the real binaries, and the lab reports them as healthy", async () => {
+    const programs = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
+    const running = findLabProcesses(readLab(dir)).filter(({ name }) => programs.includes(name));
+    expect(running.map(({ pid }) => readlinkSync(`/proc/${pid}/exe`)).toSorted()).toEqual(
+      programs.map((name) => realpathSync(join(programPath("kubernetes"), name))),
+    );
+    expect(await lab("status")).toMatchObject({ code: 0 });
+  });
+
+  it("are not reported while they equal the files", async () => {
+    const annotations = { "meta.helm.sh/release-name": "monitoring" };
+    await createSecret("chart", made.old, {
+      annotations,
+      labels: { "app.kubernetes.io/managed-by": "Helm" },
     });
+    await createSecret("named", made.old);
+    await createSecret("public", { "tls.crt": made.old["tls.crt"] });
+    expect(await verify()).toMatchObject({ findings: [], proof: { outcome: "proved" } });
+  });
 
-    it("are not reported while they equal the files", async () => {
-      const annotations = { "meta.helm.sh/release-name": "monitoring" };
-      await createSecret("chart", made.old, {
-        annotations,
-        labels: { "app.kubernetes.io/managed-by": "Helm" },
-      });
-      await createSecret("named", made.old);
-      await createSecret("public", { "tls.crt": made.old["tls.crt"] });
-      expect(await verify()).toMatchObject({ findings: [], proof: { outcome: "proved" } });
-    });
+  it("are found by `copies` without a kubeconfig option", async () => {
+    const request = { names: ["etcd-healthcheck-client"], at: Date.now(), cluster: null };
+    const { holdings, apiSkipped } = await findCopies(
+      nodeSession(root, { live: { runtime: null } }),
+      request,
+    );
+    expect(apiSkipped).toBeUndefined();
+    expect(holdings.map(({ where }) => where)).toContain("secrets/default/named/data.tls.key");
+  });
 
-    it("are found by `copies` without a kubeconfig option", async () => {
-      const request = { names: ["etcd-healthcheck-client"], at: Date.now(), cluster: null };
-      const { holdings, apiSkipped } = await findCopies(
-        nodeSession(root, { live: { runtime: null } }),
-        request,
-      );
-      expect(apiSkipped).toBeUndefined();
-      expect(holdings.map(({ where }) => where)).toContain("secrets/default/named/data.tls.key");
-    });
-
-    it("are findings after a renewal, and lead to the command that updates them", async () => {
-      await renewNodes("etcd-healthcheck-client");
-      expect(await verify()).toMatchObject({
-        result: { code: 3 },
-        findings: [
-          {
-            name: "secrets/default/chart",
-            severity: "warning",
-            message: expect.stringContaining("Helm release"),
-          },
-          { name: "secrets/default/named", severity: "warning" },
-          { name: "secrets/default/public", severity: "info" },
-        ],
-        proof: { outcome: "failed", evidence: { objects: 2, workloads: 0 } },
-        next: ["perennial renew --copies all"],
-      });
-    });
-
-    it("are updated by the daemon only if the cluster file names them, and only after an approval", async () => {
-      const { service, commands } = await serve(
-        "copies: [secret/default/named, secret/default/absent]\nupkeep: {renew: alone}",
-      );
-      const admin = { user: "wei", role: "admin" } as const;
-      try {
-        await expect.poll(() => service.plans("en"), patience).toHaveLength(1);
-        const id = service.plans("en")[0]!.id;
-        expect(await service.plan(id, "en")).toMatchObject({
-          state: "waiting",
-          title: serveEn.plan.update(1, 0),
-          api: serveEn.plan.apiStays,
-          stages: [{ lines: expect.arrayContaining([expect.stringContaining("secrets/default/named")]) }],
-        });
-        expect((await service.plan(id, "zh"))?.stages[0]?.title).toBe(zh.stages.heading.copies);
-        const findings = JSON.stringify(service.cluster("lab", "en")?.findings);
-        expect(findings).toContain(en.actions["name-api-copies"]);
-
-        await service.approve(id, { start: "now", ticket: "", allowed: false }, admin);
-        await expect.poll(() => service.cluster("lab", "en")?.row.standing, patience).toBe("well");
-        expect(service.runs("en")).toMatchObject([{ state: "succeeded", isIncomplete: true }]);
-        expect((await service.run(service.runs("en")[0]!.id, "en"))?.next.join("\n")).toContain(
-          `secrets/default/absent: ${reasonText(makeReason("not-found"), "en")}`,
-        );
-        expect(await dataOf("named")).toEqual(storedPair(root, client));
-        expect(await dataOf("chart")).toEqual(made.old);
-        expect(commands().match(/^\w+/gm)).toEqual(["verify", "plan", "apply", "verify"]);
-        expect(commands()).not.toContain("--cop");
-      } finally {
-        await service.close();
-      }
-    });
-
-    it("are listed by a runbook that has nothing to do on the node", async () => {
-      const words = ["plan", "--runbook", "--copies", "all", "--detailed-exitcode", ...onNode];
-      const { code, out } = await runCli(words);
-      expect(code).toBe(3);
-      expect(out).toMatch(messagePattern(`${en.stages.copies.update}\n${anyText}- secrets/default/chart`));
-      expect(out).toContain(`perennial renew --copies all ${onNode.join(" ")}\n`);
-    });
-
-    it("are updated by the advised command", async () => {
-      await typeAdvice("finding api-copy-outdated: perennial renew", (await verify()).result);
-      expect(await dataOf("chart")).toEqual(storedPair(root, client));
-      expect(await verify()).toMatchObject({
-        findings: [{ severity: "info" }],
-        proof: { outcome: "proved" },
-      });
-    });
-
-    it("are recognized by their issuer with only a kubeconfig, and reissued by the advised command", async () => {
-      await createSecret("unmounted", made.old);
-      const kubeconfig = join(root, "etc/kubernetes/admin.conf");
-      const check = await runCli(["check", "--kubeconfig", kubeconfig, "--within", "400d", "-o", "json"]);
-      await typeAdvice("finding stored-certificate-expiring: perennial renew", check, {
-        only: /unmounted/,
-        shell: (command) => localShell()(`${command} ${onNode.join(" ")}`),
-      });
-      // Without the nodes, a copy looks like a certificate that exists only in a Secret. Reissuing renews both.
-      const data = objectOrEmpty(await dataOf("unmounted"));
-      const decode = (key: string): Buffer => Buffer.from(stringOrEmpty(data[key]), "base64");
-      const read = (name: string): X509Certificate =>
-        new X509Certificate(Buffer.from(storedPair(root, name)["tls.crt"], "base64"));
-      const leaf = new X509Certificate(decode("tls.crt"));
-      expect(data["tls.key"]).not.toBe(made.old["tls.key"]);
-      expect(leaf.checkPrivateKey(createPrivateKey(decode("tls.key")))).toBe(true);
-      expect(leaf.verify(read("etcd/ca").publicKey)).toBe(true);
-      expect(leaf.subject).toBe(read(client).subject);
-      expect(Date.parse(leaf.validTo)).toBeGreaterThanOrEqual(Date.parse(read(client).validTo));
-      await made.kube.remove(`${core}/secrets/unmounted`);
-    });
-
-    it("have a bounded number of findings, and the advised command lists the rest", async () => {
-      const names = Array.from({ length: 24 }, (_, index) => `tenant-${index}`);
-      for (const name of names) await createSecret(name, { "tls.crt": made.old["tls.crt"] });
-      const { result, findings } = await verify();
-      expect(findings).toHaveLength(21);
-      const listed = await typeAdvice("finding api-copies-omitted: perennial plan", result);
-      expect(listed.match(/"no-key"/g)).toHaveLength(25);
-      for (const name of [...names, "public"]) await made.kube.remove(`${core}/secrets/${name}`);
-    });
-
-    it("of a renewed CA are resolved by the advised commands", async () => {
-      const authority = (): string => readFileSync(pki(root, "ca.crt"), "base64");
-      await made.kube.create(clusterInfo, {
-        metadata: { name: "cluster-info" },
-        data: { kubeconfig: `clusters:\n- cluster:\n    certificate-authority-data: ${authority()}\n` },
-      });
-      const labels = { app: "shop" };
-      const containers = [{ name: "main", image: "x", volumeMounts: [{ name: "ca", mountPath: "/ca" }] }];
-      const volumes = [{ name: "ca", configMap: { name: "kube-root-ca.crt" } }];
-      await made.kube.create("/apis/apps/v1/namespaces/default/deployments", {
-        metadata: { name: "shop" },
-        spec: {
-          selector: { matchLabels: labels },
-          template: { metadata: { labels }, spec: { containers, volumes } },
+  it("are findings after a renewal, and lead to the command that updates them", async () => {
+    await renewNodes("etcd-healthcheck-client");
+    expect(await verify()).toMatchObject({
+      result: { code: 3 },
+      findings: [
+        {
+          name: "secrets/default/chart",
+          severity: "warning",
+          message: expect.stringContaining("Helm release"),
         },
+        { name: "secrets/default/named", severity: "warning" },
+        { name: "secrets/default/public", severity: "info" },
+      ],
+      proof: { outcome: "failed", evidence: { objects: 2, workloads: 0 } },
+      next: ["perennial renew --copies all"],
+    });
+  });
+
+  it("are updated by the daemon only if the cluster file names them, and only after an approval", async () => {
+    const { service, commands } = await serve(
+      "copies: [secret/default/named, secret/default/absent]\nupkeep: {renew: alone}",
+    );
+    const admin = { user: "wei", role: "admin" } as const;
+    try {
+      await expect.poll(() => service.plans("en"), patience).toHaveLength(1);
+      const id = service.plans("en")[0]!.id;
+      expect(await service.plan(id, "en")).toMatchObject({
+        state: "waiting",
+        title: serveEn.plan.update(1, 0),
+        api: serveEn.plan.apiStays,
+        stages: [{ lines: expect.arrayContaining([expect.stringContaining("secrets/default/named")]) }],
       });
-      await expect.poll(podNames, patience).toHaveLength(1);
-      expect(await renewNodes("--ca", "ca")).toContain(
-        `affected pods: perennial renew ${onNode.join(" ")}\n`,
+      expect((await service.plan(id, "zh"))?.stages[0]?.title).toBe(zh.stages.heading.copies);
+      const findings = JSON.stringify(service.cluster("lab", "en")?.findings);
+      expect(findings).toContain(en.actions["name-api-copies"]);
+
+      await service.approve(id, { start: "now", ticket: "", allowed: false }, admin);
+      await expect.poll(() => service.cluster("lab", "en")?.row.standing, patience).toBe("well");
+      expect(service.runs("en")).toMatchObject([{ state: "succeeded", isIncomplete: true }]);
+      expect((await service.run(service.runs("en")[0]!.id, "en"))?.next.join("\n")).toContain(
+        `secrets/default/absent: ${reasonText(makeReason("not-found"), "en")}`,
       );
-      await expect
-        .poll(async () => (await verify()).findings.map(({ code }) => code), patience)
-        .toEqual(["cluster-info-old-ca", "pods-old-ca"]);
-      const { result, next } = await verify();
-      expect(next).toEqual(["perennial renew --restart-workloads"]);
+      expect(await dataOf("named")).toEqual(storedPair(root, client));
+      expect(await dataOf("chart")).toEqual(made.old);
+      expect(commands().match(/^\w+/gm)).toEqual(["verify", "plan", "apply", "verify"]);
+      expect(commands()).not.toContain("--cop");
+    } finally {
+      await service.close();
+    }
+  });
 
-      const runbook = await runCli(["plan", "--runbook", "--restart-workloads", ...onNode]);
-      const commands = runbook.out.match(/^kubectl .*/gm) ?? [];
-      expect(commands).toEqual([
-        expect.stringContaining("cluster-info"),
-        expect.stringMatching(/-n default rollout restart deployments\/shop$/),
-      ]);
-      const PATH = programPath("kubernetes") + delimiter + process.env["PATH"];
-      const outdated = (await made.kube.get(`${clusterInfo}/cluster-info`))?.["data"];
-      expect(await localShell({ environment: { PATH } })(commands[0]!)).toMatchObject({ code: 0 });
-      expect((await verify()).findings).toMatchObject([{ code: "pods-old-ca" }]);
-      await made.kube.patch(`${clusterInfo}/cluster-info`, { data: outdated });
+  it("are listed by a runbook that has nothing to do on the node", async () => {
+    const words = ["plan", "--runbook", "--copies", "all", "--detailed-exitcode", ...onNode];
+    const { code, out } = await runCli(words);
+    expect(code).toBe(3);
+    expect(out).toMatch(messagePattern(`${en.stages.copies.update}\n${anyText}- secrets/default/chart`));
+    expect(out).toContain(`perennial renew --copies all ${onNode.join(" ")}\n`);
+  });
 
-      await typeAdvice("finding cluster-info-old-ca: perennial renew", result);
-      expect((await verify()).findings).toMatchObject([{ code: "pods-old-ca" }]);
-      await typeAdvice("finding pods-old-ca: perennial renew", result);
-      expect(await verify()).toMatchObject({ findings: [], proof: { outcome: "proved" } });
+  it("are updated by the advised command", async () => {
+    await typeAdvice("finding api-copy-outdated: perennial renew", (await verify()).result);
+    expect(await dataOf("chart")).toEqual(storedPair(root, client));
+    expect(await verify()).toMatchObject({
+      findings: [{ severity: "info" }],
+      proof: { outcome: "proved" },
     });
+  });
 
-    it("in the memory of an API server pod are replaced by the advised restart", async () => {
-      const backend = { namespace: "default", kind: "deployment", name: "shop", hasEmptyDir: false } as const;
-      const due = finding("api-backend-expiring", { backend, notAfter: 0 });
-      const { next } = renderFinding(due, { at: Date.now(), nodes: ["m1"], root, targetArgs: onNode }, "en");
-      const [before] = await podNames();
-      expect(before).toMatch(/^shop-/);
-      const answer = { code: 3, out: JSON.stringify({ findings: [{ code: due.code, next }] }), err: "" };
-      await typeAdvice("finding api-backend-expiring: perennial renew", answer);
-      expect(await podNames()).not.toContain(before);
+  it("are recognized by their issuer with only a kubeconfig, and reissued by the advised command", async () => {
+    await createSecret("unmounted", made.old);
+    const kubeconfig = join(root, "etc/kubernetes/admin.conf");
+    const check = await runCli(["check", "--kubeconfig", kubeconfig, "--within", "400d", "-o", "json"]);
+    await typeAdvice("finding stored-certificate-expiring: perennial renew", check, {
+      only: /unmounted/,
+      shell: (command) => localShell()(`${command} ${onNode.join(" ")}`),
     });
-  },
-);
+    // Without the nodes, a copy looks like a certificate that exists only in a Secret. Reissuing renews both.
+    const data = objectOrEmpty(await dataOf("unmounted"));
+    const decode = (key: string): Buffer => Buffer.from(stringOrEmpty(data[key]), "base64");
+    const read = (name: string): X509Certificate =>
+      new X509Certificate(Buffer.from(storedPair(root, name)["tls.crt"], "base64"));
+    const leaf = new X509Certificate(decode("tls.crt"));
+    expect(data["tls.key"]).not.toBe(made.old["tls.key"]);
+    expect(leaf.checkPrivateKey(createPrivateKey(decode("tls.key")))).toBe(true);
+    expect(leaf.verify(read("etcd/ca").publicKey)).toBe(true);
+    expect(leaf.subject).toBe(read(client).subject);
+    expect(Date.parse(leaf.validTo)).toBeGreaterThanOrEqual(Date.parse(read(client).validTo));
+    await made.kube.remove(`${core}/secrets/unmounted`);
+  });
+
+  it("have a bounded number of findings, and the advised command lists the rest", async () => {
+    const names = Array.from({ length: 24 }, (_, index) => `tenant-${index}`);
+    for (const name of names) await createSecret(name, { "tls.crt": made.old["tls.crt"] });
+    const { result, findings } = await verify();
+    expect(findings).toHaveLength(21);
+    const listed = await typeAdvice("finding api-copies-omitted: perennial plan", result);
+    expect(listed.match(/"no-key"/g)).toHaveLength(25);
+    for (const name of [...names, "public"]) await made.kube.remove(`${core}/secrets/${name}`);
+  });
+
+  it("of a renewed CA are resolved by the advised commands", async () => {
+    const authority = (): string => readFileSync(pki(root, "ca.crt"), "base64");
+    await made.kube.create(clusterInfo, {
+      metadata: { name: "cluster-info" },
+      data: { kubeconfig: `clusters:\n- cluster:\n    certificate-authority-data: ${authority()}\n` },
+    });
+    const labels = { app: "shop" };
+    const containers = [{ name: "main", image: "x", volumeMounts: [{ name: "ca", mountPath: "/ca" }] }];
+    const volumes = [{ name: "ca", configMap: { name: "kube-root-ca.crt" } }];
+    await made.kube.create("/apis/apps/v1/namespaces/default/deployments", {
+      metadata: { name: "shop" },
+      spec: {
+        selector: { matchLabels: labels },
+        template: { metadata: { labels }, spec: { containers, volumes } },
+      },
+    });
+    await expect.poll(podNames, patience).toHaveLength(1);
+    expect(await renewNodes("--ca", "ca")).toContain(`affected pods: perennial renew ${onNode.join(" ")}\n`);
+    await expect
+      .poll(async () => (await verify()).findings.map(({ code }) => code), patience)
+      .toEqual(["cluster-info-old-ca", "pods-old-ca"]);
+    const { result, next } = await verify();
+    expect(next).toEqual(["perennial renew --restart-workloads"]);
+
+    const runbook = await runCli(["plan", "--runbook", "--restart-workloads", ...onNode]);
+    const commands = runbook.out.match(/^kubectl .*/gm) ?? [];
+    expect(commands).toEqual([
+      expect.stringContaining("cluster-info"),
+      expect.stringMatching(/-n default rollout restart deployments\/shop$/),
+    ]);
+    const PATH = programPath("kubernetes") + delimiter + process.env["PATH"];
+    const outdated = (await made.kube.get(`${clusterInfo}/cluster-info`))?.["data"];
+    expect(await localShell({ environment: { PATH } })(commands[0]!)).toMatchObject({ code: 0 });
+    expect((await verify()).findings).toMatchObject([{ code: "pods-old-ca" }]);
+    await made.kube.patch(`${clusterInfo}/cluster-info`, { data: outdated });
+
+    await typeAdvice("finding cluster-info-old-ca: perennial renew", result);
+    expect((await verify()).findings).toMatchObject([{ code: "pods-old-ca" }]);
+    await typeAdvice("finding pods-old-ca: perennial renew", result);
+    expect(await verify()).toMatchObject({ findings: [], proof: { outcome: "proved" } });
+  });
+
+  it("in the memory of an API server pod are replaced by the advised restart", async () => {
+    const backend = { namespace: "default", kind: "deployment", name: "shop", hasEmptyDir: false } as const;
+    const due = finding("api-backend-expiring", { backend, notAfter: 0 });
+    const { next } = renderFinding(due, { at: Date.now(), nodes: ["m1"], root, targetArgs: onNode }, "en");
+    const [before] = await podNames();
+    expect(before).toMatch(/^shop-/);
+    const answer = { code: 3, out: JSON.stringify({ findings: [{ code: due.code, next }] }), err: "" };
+    await typeAdvice("finding api-backend-expiring: perennial renew", answer);
+    expect(await podNames()).not.toContain(before);
+  });
+});

@@ -9,7 +9,7 @@ import { FaultLab } from "../support/fault-lab.ts";
 import { hideInterpreters } from "../support/interpreters.ts";
 import { needs } from "../support/prerequisites.ts";
 
-describe.sequential("a healthy cluster whose SSH servers refuse forwarding", needs("lab-hosts"), () => {
+describe("a healthy cluster whose SSH servers refuse forwarding", needs("lab-hosts"), () => {
   const lab = new FaultLab("tunnels");
   const plan = join(lab.dir, "plan.json");
   const readFiles = () =>

@@ -38,7 +38,7 @@ const leafIssuers = {
   "front-proxy-client": "front-proxy-ca",
 };
 
-describe.sequential("a key rotation on a running node", needs("lab"), () => {
+describe("a key rotation on a running node", needs("lab"), () => {
   let original: ReturnType<typeof readState>;
 
   useLab();

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { resolve } from "node:path";
 import { expect, it } from "vitest";
-import { bundledNode, checkNodeSupport } from "../../scripts/bundled-node.mjs";
+import { checkNodeSupport, imageNode, packageNode } from "../../scripts/bundled-node.mjs";
 import { freshFolder } from "../support/fixtures.ts";
 
 const release = { version: "20.20.2", endOfLife: "2026-04-30" };
@@ -16,15 +16,15 @@ it("warns from six months before the end of support, and still rebuilds older so
 });
 
 it.each([
-  ["package.mjs", ["--platform", "linux-x64"]],
-  ["image.mjs", []],
-])("%s refuses sources from after the end of support", (script, args) => {
+  ["package.mjs", ["--platform", "linux-x64"], packageNode],
+  ["image.mjs", [], imageNode],
+])("%s refuses sources from after the end of support", (script, args, node) => {
   const out = freshFolder();
   // Without PATH, npm cannot be started: nothing is downloaded even if the check is broken.
-  const env = { PATH: out, SOURCE_DATE_EPOCH: String(Date.parse(bundledNode.endOfLife) / 1000) };
+  const env = { PATH: out, SOURCE_DATE_EPOCH: String(Date.parse(node.endOfLife) / 1000) };
   const command = [resolve(import.meta.dirname, "../../scripts", script), "--out", out, ...args];
   const { status, stderr } = spawnSync(process.execPath, command, { env, encoding: "utf8" });
-  expect(stderr).toContain(`support for Node.js ${bundledNode.version} ends on ${bundledNode.endOfLife}`);
+  expect(stderr).toContain(`support for Node.js ${node.version} ends on ${node.endOfLife}`);
   expect(status).toBe(1);
   expect(readdirSync(out)).toEqual([]);
 });

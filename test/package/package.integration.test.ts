@@ -1,10 +1,19 @@
 // The shipped packages: built without network access, unpacked elsewhere, and run in a minimal environment.
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, readFileSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  existsSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { createRequire } from "node:module";
 import { join, resolve } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { bundledNode } from "../../scripts/bundled-node.mjs";
+import { packageNode } from "../../scripts/bundled-node.mjs";
 import { findSourceCommit } from "../../scripts/source-commit.mjs";
 import { zh } from "../../src/report/catalog/zh.ts";
 import { person } from "../support/age.ts";
@@ -131,14 +140,24 @@ describe("the packages", () => {
     expect(without.code).toBe(1);
     expect(without.err).toContain("error: Node.js is not installed: node was not found\n");
     const old = join(freshFolder(), "old.cjs");
-    writeFileSync(old, "Object.defineProperty(process.versions, 'node', { value: '18.20.0' });");
+    writeFileSync(old, "Object.defineProperty(process.versions, 'node', { value: '24.24.0' });");
     const result = spawnSync(process.execPath, ["--require", old, join(home, "dist/loader.cjs"), "version"], {
       encoding: "utf8",
     });
     expect(result.status).toBe(1);
     expect(result.stderr).toBe(
-      "error: Node.js 18.20.0 is too old\nhint: Perennial needs Node.js 20.19 or newer; the self-contained package includes it (for CentOS 7: linux-x64-glibc217)\n",
+      "error: Node.js 24.24.0 is too old\nhint: Perennial needs Node.js 26 or newer; the self-contained package includes it (for CentOS 7: linux-x64-glibc217)\n",
     );
+  });
+
+  it("accept an older Node.js only if the package includes it", () => {
+    const home = unpack(join(out, `perennial-${version}-linux-x64.tar.gz`));
+    const old = join(freshFolder(), "old.cjs");
+    writeFileSync(old, "Object.defineProperty(process.versions, 'node', { value: '20.20.2' });");
+    const args = ["--require", old, join(home, "dist/loader.cjs"), "version"];
+    copyFileSync(process.execPath, join(home, "node/node"));
+    expect(spawnSync(join(home, "node/node"), args).status).toBe(0);
+    expect(spawnSync(process.execPath, args).status).toBe(1);
   });
 
   it("print the launcher's and the loader's errors in Chinese in a Chinese locale", () => {
@@ -169,7 +188,7 @@ describe("the packages", () => {
       const home = unpack(join(out, `${name}.tar.gz`));
       const text = readFileSync(join(home, "THIRD-PARTY-LICENSES"), "utf8");
       expect(text).toMatch(/^commander \S+ \(/m);
-      expect(text.includes(`Node.js ${bundledNode.version}`)).toBe(name.endsWith("x64"));
+      expect(text.includes(`Node.js ${packageNode.version}`)).toBe(name.endsWith("x64"));
       expect(existsSync(join(home, "node/LICENSE"))).toBe(name.endsWith("x64"));
     }
   });

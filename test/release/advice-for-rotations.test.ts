@@ -23,7 +23,7 @@ import {
 } from "../support/rotation-lab.ts";
 import { localShell, typeAdvice } from "../support/type-advice.ts";
 
-describe.sequential("advice for a key rotation on a running node", needs("lab"), () => {
+describe("advice for a key rotation on a running node", needs("lab"), () => {
   useLab();
 
   it("replaces a lost CA key with the command that renew recommends", async () => {

@@ -15,7 +15,7 @@ import { needs } from "../support/prerequisites.ts";
 import { bootMachine } from "../support/systemd-machine.ts";
 import { localShell, type Shell, typeAdvice } from "../support/type-advice.ts";
 
-describe.sequential("advice for three control-plane nodes", needs("lab-hosts"), () => {
+describe("advice for three control-plane nodes", needs("lab-hosts"), () => {
   let lab: FaultLab;
   const query =
     (...words: readonly string[]) =>

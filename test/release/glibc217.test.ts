@@ -97,6 +97,18 @@ describe("on glibc 2.17", needs("micromamba", "mounts", "gcc", "c-headers", "cur
       .toMatch(/^perennial_cluster_status\{cluster="old",status="down".* 1$/m);
   });
 
+  it("its Node.js loads every bundle that is loaded on demand", async () => {
+    const programs = new Set(["loader.cjs", "perennial.cjs", "check.cjs", "version.cjs"]);
+    const bundles = readdirSync(inRoot(`opt/${name}/dist`)).filter(
+      (file) => file.endsWith(".cjs") && !programs.has(file),
+    );
+    expect(bundles).toEqual(expect.arrayContaining(["pg-boss.cjs", "oidc.cjs", "databases.cjs"]));
+    // Reading the exports also loads the database clients.
+    const script = "for (const file of process.argv.slice(1)) Object.values(require(`./${file}`))";
+    const loaded = await run(`cd /opt/${name}/dist && ../node/node -e '${script}' ${bundles.join(" ")}`);
+    expect(loaded).toMatchObject({ code: 0, err: "" });
+  });
+
   it("ssh inherits no setting for the bundled libraries", async () => {
     writeFileSync(inRoot("bin/ssh"), "#!/bin/sh\nenv >>/tmp/ssh-environment\nexit 255\n", { mode: 0o755 });
     writeFileSync(inRoot("remote.yaml"), `${clusterHead}nodes: [{name: m2, ssh: {host: 127.0.0.2}}]\n`);

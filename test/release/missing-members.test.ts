@@ -11,7 +11,7 @@ import { FaultLab } from "../support/fault-lab.ts";
 import { needs } from "../support/prerequisites.ts";
 import { localShell, type Shell, typeAdvice } from "../support/type-advice.ts";
 
-describe.sequential("one of three expired control-plane nodes", needs("lab-hosts"), () => {
+describe("one of three expired control-plane nodes", needs("lab-hosts"), () => {
   const lab = new FaultLab("missing");
   const sshConfig = join(lab.dir, "ssh/config");
   const peerCertificate = "etc/kubernetes/pki/etcd/peer.crt";

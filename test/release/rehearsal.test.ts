@@ -15,7 +15,7 @@ function withoutAdvice(document: unknown): unknown {
   return { ...rest, findings: findings.map((finding) => ({ ...finding, actions: [], next: [] })) };
 }
 
-describe.sequential("a running rehearsal", needs("lab-hosts", "openssl"), () => {
+describe("a running rehearsal", needs("lab-hosts", "openssl"), () => {
   const dir = join(freshFolder(), "l");
   const facts = freshFolder();
   const lab = (...words: readonly string[]) => spawnCli(["lab", ...words, "--dir", dir]);

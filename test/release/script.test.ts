@@ -122,7 +122,7 @@ esac
   );
 }
 
-describe.sequential("plan --script for a running control plane", needs("lab", "openssl", "busybox"), () => {
+describe("plan --script for a running control plane", needs("lab", "openssl", "busybox"), () => {
   let script = "";
   let expired: Readonly<Record<string, string>> = {};
 

@@ -146,7 +146,7 @@ describe("data as text", () => {
     expect(JSON.parse(renderJson(value))).toEqual(value);
   });
 
-  it("is YAML that reads back as the same value", () => {
+  it("is YAML that reads back as the same value", async () => {
     const sample = {
       name: "yes",
       list: [],
@@ -158,7 +158,7 @@ describe("data as text", () => {
     };
     expect(parse(renderYaml({ e0: "E12" }))).toEqual({ e0: "E12" });
     expect(parse(renderYaml(sample))).toEqual(sample);
-    assert(
+    await assert(
       property(jsonValue({ maxDepth: 4 }), (value) => {
         const plain: unknown = JSON.parse(JSON.stringify(value));
         expect(parse(renderYaml(plain))).toEqual(plain);

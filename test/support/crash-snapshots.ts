@@ -54,7 +54,7 @@ async function buildBundle(path: string): Promise<string> {
     bundle: true,
     platform: "node",
     format: "cjs",
-    target: "node20",
+    target: "node26",
     logLevel: "error",
     plugins: [
       {

@@ -2,14 +2,13 @@
 // for all property tests, so that a failure is reproducible.
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect } from "vitest";
 import { addFetchedProgramsToPath } from "../../scripts/programs.mjs";
 import { isReason } from "../../src/core/model/reason.ts";
 import { blockFixtureHosts } from "./fixture-hosts.cjs";
 import { longDeadlines } from "./long-deadlines.cjs";
 import { useStock } from "./quick-keys.cjs";
-import { failOnSpawnErrors } from "./spawn-failures.ts";
 
 // Reset the directory, because an earlier test file may have called `useDisk`.
 process.env["TMPDIR"] = process.env["PERENNIAL_TEST_FOLDER"];
@@ -19,7 +18,6 @@ if (!expect.getState().testPath?.includes("/test/e2e/")) {
   blockFixtureHosts();
 }
 addFetchedProgramsToPath();
-failOnSpawnErrors();
 useStock(join(tmpdir(), "keys"));
 fc.configureGlobal({ seed: 20_261_221 });
 

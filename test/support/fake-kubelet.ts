@@ -39,7 +39,7 @@ export function forwardPort(request: IncomingMessage, socket: Duplex): void {
   say(0, portBytes);
   say(1, portBytes);
   const inner = connect({ host: "127.0.0.1", port });
-  inner.on("data", (bytes) => say(0, bytes));
+  inner.on("data", (bytes: Buffer) => say(0, bytes));
   inner.once("error", (error) => {
     say(1, Buffer.from(`error forwarding port ${port} to pod web, uid : ${connectionWords(error)}`));
   });

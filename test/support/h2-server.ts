@@ -30,7 +30,7 @@ export async function startFakeServer(answer: (call: FakeCall) => void, path?: s
     sessions.push(session);
     session.on("error", () => undefined);
   });
-  server.on("stream", (stream, headers) => {
+  server.on("stream", (stream: ServerHttp2Stream, headers) => {
     stream.on("error", () => undefined);
     const chunks: Buffer[] = [];
     stream.on("data", (chunk: Buffer) => chunks.push(chunk));

@@ -18,7 +18,7 @@ describe("other ways to skip a test", () => {
   it.each([
     'it.skipIf(!hasEtcd)("title", body)',
     'describe\n  .runIf(isRoot)("title", body)',
-    'describe.sequential.skip("title", body)',
+    'describe.concurrent.skip("title", body)',
     'it.todo("title")',
     'it.only("title", body)',
     "context.skip()",

@@ -84,8 +84,8 @@ function claimed(blocks, claims) {
 function pairAt(place, primes) {
   let rest = place;
   let first = 0;
-  for (let row = primes.length - 1; rest >= row; row -= 1) {
-    rest -= row;
+  while (rest >= primes.length - 1 - first) {
+    rest -= primes.length - 1 - first;
     first += 1;
   }
   return [primes[first], primes[first + 1 + rest]];

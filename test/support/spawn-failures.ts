@@ -2,9 +2,7 @@
 // output or exit would wait until its timeout, because Node.js emits neither.
 import type { ChildProcess } from "node:child_process";
 import { subscribe } from "node:diagnostics_channel";
-// In vitest 4.1.12, `TestRunner.setTestFn` is an alias of the getter, so these come from vitest's own dependency.
-import { getFn, setFn } from "@vitest/runner";
-import { beforeEach } from "vitest";
+import { type RunnerTestCase, TestRunner } from "vitest";
 
 /** The functions that fail the running tests, by test id. A concurrent suite has more than one. */
 const running = new Map<string, (error: Error) => void>();
@@ -26,17 +24,16 @@ subscribe("child_process", (message) => {
   });
 });
 
-/** Applies this to the tests of the current file. Code that listens for the `error` event of its child process is not affected. */
-export function failOnSpawnErrors(): void {
-  beforeEach(({ task }) => {
-    const body = getFn(task);
-    setFn(task, async () => {
-      const failure = new Promise<never>((_, reject) => running.set(task.id, reject));
-      try {
-        await Promise.race([failure, body()]);
-      } finally {
-        running.delete(task.id);
-      }
-    });
-  });
+/** The `runner` of vitest.config.ts. Code that listens for the `error` event of its child process is not affected. */
+// oxlint-disable-next-line import/no-default-export -- Vitest loads the default export.
+export default class SpawnFailureRunner extends TestRunner {
+  async runTask(test: RunnerTestCase): Promise<void> {
+    const failure = Promise.withResolvers<never>();
+    running.set(test.id, failure.reject);
+    try {
+      await Promise.race([failure.promise, TestRunner.getTestFn(test)()]);
+    } finally {
+      running.delete(test.id);
+    }
+  }
 }

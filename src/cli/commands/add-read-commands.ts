@@ -25,7 +25,9 @@ export function addCheckAndInspect(program: Command, { io, messages: words, done
     .option("--within <duration>", words.options.within, defaultWithin)
     .option("--no-probe", words.options.noProbePods)
     // commander defaults a negated option to true, which would mean `--probe`.
-    .setOptionValue("probe", undefined)
+    .hook("preAction", (command) => {
+      if (command.getOptionValue("probe") === true) command.setOptionValue("probe", undefined);
+    })
     .addOption(verboseAsWide(words))
     .addOption(output(words, "table", "wide", "json", "yaml", "prometheus"))
     .action(async (_: unknown, command: Command) => {

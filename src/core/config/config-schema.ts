@@ -94,6 +94,7 @@ export function parsed<T>(
     v.rawTransform(({ dataset, addIssue, NEVER }) => {
       const value = parse(dataset.value);
       if (value === null) addIssue({ message: problem(code, expected) });
+      // oxlint-disable-next-line typescript/no-unsafe-never -- Valibot ignores the result after an issue.
       return value ?? NEVER;
     }),
   );

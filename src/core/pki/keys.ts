@@ -128,7 +128,7 @@ export function asPrivateKey(keyObject: KeyObject, format: KeyFormat = "pkcs1"):
  */
 export function encodePrivateKey(keyObject: KeyObject, format: KeyFormat): Uint8Array {
   const type = asPrivateKey(keyObject, format).format;
-  return Uint8Array.from(Buffer.from(keyObject.export({ type, format: "pem" }).toString(), "latin1"));
+  return Uint8Array.from(Buffer.from(keyObject.export({ type, format: "pem" }), "latin1"));
 }
 
 type StoredForm = KeyFormat | "encrypted-pkcs8";

@@ -126,7 +126,9 @@ export function createAccess({ config, store, localUser, now }: AccessOptions): 
       return formatCookie("", 0);
     },
     tokens: createTokens(tokens, { store, now }),
-    refresh: async () => void (await Promise.all([sessions.refresh(), tokens.refresh()])),
+    refresh: async () => {
+      await Promise.all([sessions.refresh(), tokens.refresh()]);
+    },
   };
 }
 

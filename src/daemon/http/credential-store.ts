@@ -44,7 +44,9 @@ export function createCredentialStore<Details>(
   const load = (hash: string): Promise<readonly SqlRow[]> =>
     database.read(
       (sql) => sql.all(`SELECT * FROM ${table} WHERE hash = ?`, [hash]),
-      ([row]) => void (row && cache.set(hash, toCredential(row))),
+      ([row]) => {
+        if (row) cache.set(hash, toCredential(row));
+      },
     );
   const replaceCached = (stored: readonly Credential<Details>[]): void => {
     const kept = stored.filter(({ hash }) => cache.has(hash));

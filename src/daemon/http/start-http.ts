@@ -111,7 +111,9 @@ export async function startHttp<S extends Service & { readonly store: FleetStore
   return {
     service,
     url: `${"setSecureContext" in server ? "https" : "http"}://${urlHost(host)}:${(server.address() as AddressInfo).port}`,
-    refresh: async () => void (await Promise.all([watched?.refresh(), access.refresh()])),
+    refresh: async () => {
+      await Promise.all([watched?.refresh(), access.refresh()]);
+    },
     close: async () => {
       events.close();
       await Promise.all([stopRefreshing(), stopListening()]);

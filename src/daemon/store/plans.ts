@@ -9,7 +9,10 @@ export async function savePlan(sql: Sql, plan: PlanRecord): Promise<void> {
   const { cluster, state, summary } = plan;
   const id = getPlanId(plan);
   await upsert(sql, "plans", { id, cluster, state, created_at: summary.madeAt, body: JSON.stringify(body) });
-  if (decision === null) return void (await sql.all("DELETE FROM approvals WHERE plan = ?", [id]));
+  if (decision === null) {
+    await sql.all("DELETE FROM approvals WHERE plan = ?", [id]);
+    return;
+  }
   await upsert(sql, "approvals", {
     plan: id,
     decided_by: decision.by,

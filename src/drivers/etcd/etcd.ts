@@ -109,7 +109,9 @@ export function openEtcd(target: GrpcTarget, { deadlineMs, dial, windowBytes }: 
     linearizableRead: (options) => readOneKey(() => send(etcdRequests.range, options)),
     snapshot: (options) => blobsOf(grpc, options),
     moveLeader: (targetId, options) => moveLeader(grpc, targetId, options),
-    memberUpdate: async (id, peerUrls, options) => void (await send(toMemberUpdate(id, peerUrls), options)),
+    memberUpdate: async (id, peerUrls, options) => {
+      await send(toMemberUpdate(id, peerUrls), options);
+    },
     v2Keys: (options = {}) => fetchV2Keys(target, { deadlineMs, dial, ...options }),
     health: (options = {}) => fetchEtcdHealth(target, { deadlineMs, dial, ...options }),
     close() {

@@ -102,8 +102,12 @@ export function openKubeStateDirectory(options: KubeStateOptions): StateDirector
         result: undefined,
       }));
     },
-    replace: async (file, bytes) => void (await writeAll([checked(whole(file)), bytes])),
-    keep: async (file, bytes) => void (await writeAll([checked(whole(file)), bytes])),
+    replace: async (file, bytes) => {
+      await writeAll([checked(whole(file)), bytes]);
+    },
+    keep: async (file, bytes) => {
+      await writeAll([checked(whole(file)), bytes]);
+    },
     together: 64,
     remove: async (file) => {
       const at = checked(whole(file));

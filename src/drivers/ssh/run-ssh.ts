@@ -16,9 +16,9 @@ export interface SshProgram {
 
 /** Returns the environment without the variables that would let ssh open a password dialog. `detached` removes the terminal. */
 function quietEnvironment(): Record<string, string | undefined> {
-  const { DISPLAY, SSH_ASKPASS, ...env } = process.env;
-  void DISPLAY;
-  void SSH_ASKPASS;
+  const env = { ...process.env };
+  delete env["DISPLAY"];
+  delete env["SSH_ASKPASS"];
   return { ...env, SSH_ASKPASS_REQUIRE: "never" };
 }
 

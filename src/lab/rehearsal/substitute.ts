@@ -97,5 +97,5 @@ function encrypted({ keyObject }: PrivateKey, format: "PKCS#8" | "PEM with DEK-I
   const old = keyObject.asymmetricKeyType === "rsa" ? "pkcs1" : "sec1";
   const type = format === "PKCS#8" || keyObject.asymmetricKeyType === "ed25519" ? "pkcs8" : old;
   const text = keyObject.export({ type, format: "pem", cipher, passphrase });
-  return new Uint8Array(Buffer.from(text.toString()));
+  return new Uint8Array(Buffer.from(text));
 }

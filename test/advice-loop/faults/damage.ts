@@ -77,9 +77,7 @@ const leafFaults: readonly Fault[] = [
     name: "key-encrypted",
     strikes: onLeaves(isPair, ({ root }, leaf) =>
       editText(root, leaf.key, (text) =>
-        createPrivateKey(text)
-          .export({ type: "pkcs8", format: "pem", cipher: "aes-256-cbc", passphrase })
-          .toString(),
+        createPrivateKey(text).export({ type: "pkcs8", format: "pem", cipher: "aes-256-cbc", passphrase }),
       ),
     ),
   },

@@ -211,8 +211,9 @@ const defects: readonly (readonly [string, Defect, readonly string[]])[] = [
   ],
   [
     "a leaf of another CA of the same name",
-    async (root) =>
-      void (await replacePair(root, "apiserver", { ...apiserverLeaf, authority: await stranger() })),
+    async (root) => {
+      await replacePair(root, "apiserver", { ...apiserverLeaf, authority: await stranger() });
+    },
     ["critical wrong-issuer apiserver"],
   ],
   ["a leaf of the wrong CA", (root) => leafWith(root, {}, "etcd/ca"), ["critical wrong-issuer apiserver"]],

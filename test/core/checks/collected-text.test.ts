@@ -1,6 +1,6 @@
 // Collected facts after the ways text gets mangled in transit: intact sections are parsed, and corrupted ones
 // are reported.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { cksum, parseCollectedText } from "../../../src/core/checks/collected/collected-text.ts";
 import { isAppError } from "../../../src/core/model/errors.ts";
@@ -82,8 +82,8 @@ describe("collected text", () => {
     expect(contents(Buffer.from(`\ufeff${text}`, "utf16le"))).toEqual(whole);
   });
 
-  it("survives any bytes under any of these manglings", () => {
-    fc.assert(
+  it("survives any bytes under any of these manglings", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 300 }), { minLength: 1, maxLength: 5 }),
         fc.constantFrom("", "> ", "  | "),

@@ -1,5 +1,5 @@
 // The health gate: what blocks it, and 1,000 random schedules in which it never loses quorum.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   lacksEtcdQuorum,
@@ -196,13 +196,13 @@ function readingOf(state: readonly ("up" | "hung" | "down")[]): readonly MemberR
 }
 
 describe("1,000 random schedules", () => {
-  it("never stop a member whose loss would break quorum", () => {
+  it("never stop a member whose loss would break quorum", async () => {
     const act = fc.tuple(
       fc.constantFrom<Act>("crash", "return", "return", "hang", "stop", "stop"),
       fc.nat(6),
     );
     let stops = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 7 }), fc.array(act, { maxLength: 40 }), (voters, acts) => {
         const state: ("up" | "hung" | "down")[] = Array.from({ length: voters }, () => "up");
         for (const [what, number] of acts) {

@@ -207,14 +207,14 @@ describe("parseKubeconfig", () => {
     });
   });
 
-  it("throws only its own errors on corrupted files", () => {
+  it("throws only its own errors on corrupted files", async () => {
     const original = sample("admin.conf");
     const damage = fc.record({
       at: fc.nat(original.length - 1),
       remove: fc.nat(30),
       insert: fc.uint8Array({ maxLength: 4 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(damage, { minLength: 1, maxLength: 4 }), (damages) => {
         let bytes = [...original];
         for (const { at, remove, insert } of damages) bytes = bytes.toSpliced(at, remove, ...insert);
@@ -228,7 +228,7 @@ describe("parseKubeconfig", () => {
     );
   });
 
-  it("throws only its own errors on arbitrary JSON", () => {
+  it("throws only its own errors on arbitrary JSON", async () => {
     const key = fc.constantFrom(
       "users",
       "user",
@@ -249,7 +249,7 @@ describe("parseKubeconfig", () => {
         fc.dictionary(key, tie("value")),
       ),
     }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(key, value), (document) => {
         try {
           read(JSON.stringify(document));

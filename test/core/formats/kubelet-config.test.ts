@@ -110,7 +110,7 @@ describe("parseKubeletFlags", () => {
     });
   });
 
-  it("reads any text without an error", () => {
+  it("reads any text without an error", async () => {
     const part = fc.constantFrom(
       "ExecStart=",
       "Environment=",
@@ -127,7 +127,7 @@ describe("parseKubeletFlags", () => {
       " ",
       "#",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part, { maxLength: 30 }), (parts) => {
         for (const name of parseKubeletFlags(parts.join("")).keys())
           expect(name).toMatch(/^[A-Za-z][\w.-]*$/);

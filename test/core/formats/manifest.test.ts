@@ -211,14 +211,14 @@ describe("parseManifest", () => {
     expect(faultOf(() => read(text))).toEqual({ code: "manifest-malformed", params: { reason } });
   });
 
-  it("throws only its own errors on corrupted manifests", () => {
+  it("throws only its own errors on corrupted manifests", async () => {
     const originals = ["kube-apiserver.yaml", "etcd.yaml", "tos-etcd.manifest"].map(sample);
     const damage = fc.record({
       at: fc.nat(4000),
       remove: fc.nat(30),
       insert: fc.uint8Array({ maxLength: 4 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...originals),
         fc.array(damage, { minLength: 1, maxLength: 4 }),

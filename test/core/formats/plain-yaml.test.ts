@@ -164,8 +164,8 @@ function realFiles(): readonly (readonly [string, string])[] {
 }
 
 describe("readPlainYaml", () => {
-  it("parses every document in its subset like the yaml package", () => {
-    fc.assert(
+  it("parses every document in its subset like the yaml package", async () => {
+    await fc.assert(
       fc.property(document, (text) => {
         expect(answersAlike(text), text).toBe(true);
       }),
@@ -173,9 +173,9 @@ describe("readPlainYaml", () => {
     );
   });
 
-  it("parses a mutated document like the yaml package, or declines it", () => {
+  it("parses a mutated document like the yaml package, or declines it", async () => {
     const answered = { yes: 0, no: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(document, fc.array(change, { minLength: 1, maxLength: 4 }), (text, changes) => {
         answered[answersAlike(changes.reduce(applyChange, text)) ? "yes" : "no"] += 1;
       }),
@@ -185,7 +185,7 @@ describe("readPlainYaml", () => {
     expect(answered.no).toBeGreaterThan(500);
   });
 
-  it("parses lines in any order and indentation like the yaml package, or declines them", () => {
+  it("parses lines in any order and indentation like the yaml package, or declines them", async () => {
     const indented = fc.tuple(
       fc.constantFrom("", "", " ", "  ", "  ", "    "),
       fc.constantFrom("", "- ", "- ", "-  ", "-", "- - "),
@@ -205,7 +205,7 @@ describe("readPlainYaml", () => {
         "t : u",
       ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(indented, { minLength: 1, maxLength: 6 }), (lines) => {
         answersAlike(lines.map((parts) => `${parts.join("")}\n`).join(""));
       }),
@@ -220,9 +220,9 @@ describe("readPlainYaml", () => {
     expect(others.filter((path) => !/^tos-expired\/.*\.manifest$/.test(path))).toEqual([]);
   });
 
-  it("parses a corrupted kubeconfig like the yaml package, or declines it", () => {
+  it("parses a corrupted kubeconfig like the yaml package, or declines it", async () => {
     const text = decodeYaml(sample("admin.conf")).replaceAll(/([A-Za-z0-9+/]{40})[A-Za-z0-9+/]+/g, "$1");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { minLength: 1, maxLength: 3 }), (changes) => {
         answersAlike(changes.reduce(applyChange, text));
       }),
@@ -293,14 +293,14 @@ describe("readPlainYaml", () => {
     expect(readPlainYaml(text, { ...bounds, nodes: 7 })).toBeUndefined();
   });
 
-  it("accepts only what the yaml package accepts under the same limits", () => {
+  it("accepts only what the yaml package accepts under the same limits", async () => {
     const bounds = fc.record({
       sizeBytes: fc.constant(defaultBounds.sizeBytes),
       depth: fc.integer({ min: 1, max: 24 }),
       tokens: fc.integer({ min: 1, max: 300 }),
       nodes: fc.integer({ min: 1, max: 40 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(document, bounds, (text, given) => {
         const node = readPlainYaml(text, given);
         if (node !== undefined) expect(written(readWithLibrary(text, given))).toBe(written([node]));

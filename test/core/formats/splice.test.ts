@@ -392,8 +392,8 @@ function editsOf(pieces: readonly Piece[], change: (slot: Slot) => Uint8Array | 
 }
 
 describe("spliceKubeconfig on files of any layout", () => {
-  it("replaces only the requested scalars, reads back the new values, and is reversible", () => {
-    fc.assert(
+  it("replaces only the requested scalars, reads back the new values, and is reversible", async () => {
+    await fc.assert(
       fc.property(
         files,
         fc.array(fc.option(values, { nil: undefined }), { minLength: 12, maxLength: 12 }),
@@ -425,13 +425,13 @@ describe("spliceKubeconfig on files of any layout", () => {
     );
   });
 
-  it("throws only its own errors on corrupted files, and otherwise returns the new values", () => {
+  it("throws only its own errors on corrupted files, and otherwise returns the new values", async () => {
     const damage = fc.record({
       at: fc.nat(2000),
       remove: fc.nat(6),
       insert: fc.constantFrom("", "'", '"', "|", "\n", "  ", "#", "&a ", "{", "- ", ": "),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(files, fc.array(damage, { maxLength: 3 }), values, (pieces, damages, value) => {
         let text = textOf(render(pieces, () => undefined));
         for (const { at, remove, insert } of damages)

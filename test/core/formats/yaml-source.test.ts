@@ -154,7 +154,7 @@ describe("parseYaml", () => {
     expect(spentMs() - before).toBeLessThan(hostileMs);
   });
 
-  it("throws only yaml-malformed on arbitrary text made of YAML syntax characters", () => {
+  it("throws only yaml-malformed on arbitrary text made of YAML syntax characters", async () => {
     const part = fc.constantFrom(
       "a",
       "- ",
@@ -187,7 +187,7 @@ describe("parseYaml", () => {
       "\u{1f600}",
       "\0",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part, { maxLength: 40 }), (parts) => {
         try {
           parseYaml(parts.join(""));

@@ -1,5 +1,5 @@
 // Reasons as data, and their released string form.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isForbidden } from "../../../src/core/checks/unreadable.ts";
 import { ambiguousCodes, decodeReason, decodeReasons } from "../../../src/core/model/decode-reason.ts";
@@ -118,7 +118,7 @@ describe("the released form of a reason", () => {
     expect(isSameReason(decodeReason(String(nested)), nested)).toBe(true);
   });
 
-  it("is unchanged after any stored text is decoded", () => {
+  it("is unchanged after any stored text is decoded", async () => {
     const fragment = fc.oneof(
       fc.string(),
       fc.constantFrom(
@@ -130,7 +130,7 @@ describe("the released form of a reason", () => {
         ...reasonCodes.map((code) => String(sampleReason(code))),
       ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fragment, { maxLength: 4 }), (fragments) => {
         const record = { items: [{ reason: fragments.join("") }] };
         expect(JSON.stringify(decodeReasons(record))).toBe(JSON.stringify(record));

@@ -311,16 +311,25 @@ function mutate(der: Uint8Array, changes: readonly (readonly [string, number, nu
 }
 
 describe("a mutated certificate", () => {
-  it("is either parsed or rejected as malformed", () => {
+  it("is either parsed or rejected as malformed", async () => {
     let read = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...certificates, handmade()), mutation, (der, changes) => {
         try {
           const certificate = parseCertificate(mutate(der, changes));
-          void [certificate.anomalies, certificate.serialHex, certificate.serialDecimal];
-          void [subjectAltNames(certificate), keyUsage(certificate), extendedKeyUsages(certificate)];
-          void [basicConstraints(certificate), subjectKeyId(certificate), authorityKeyId(certificate)];
-          void [formatName(parseName(certificate.subjectDer)), formatName(parseName(certificate.issuerDer))];
+          // These fields are parsed on demand.
+          for (const field of ["anomalies", "serialHex", "serialDecimal"]) Reflect.get(certificate, field);
+          const readers = [
+            subjectAltNames,
+            keyUsage,
+            extendedKeyUsages,
+            basicConstraints,
+            subjectKeyId,
+            authorityKeyId,
+          ];
+          for (const readExtension of readers) readExtension(certificate);
+          for (const encoded of [certificate.subjectDer, certificate.issuerDer])
+            formatName(parseName(encoded));
           read++;
         } catch (error) {
           if (!isAppError(error, "certificate-malformed")) throw error;
@@ -332,8 +341,8 @@ describe("a mutated certificate", () => {
     expect(read).toBeGreaterThan(300);
   });
 
-  it("is rejected as malformed when it consists of random bytes", () => {
-    fc.assert(
+  it("is rejected as malformed when it consists of random bytes", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(() => parseCertificate(bytes)).toThrowError(
           expect.objectContaining({ code: "certificate-malformed" }),

@@ -105,8 +105,8 @@ describe("integers", () => {
     );
   });
 
-  it("survive the round trip", () => {
-    fc.assert(
+  it("survive the round trip", async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: -(1n << 200n), max: 1n << 200n }), (value) => {
         const der = encodeInteger(value);
         expect(decodeInteger(der, readWhole(der, tags.integer))).toBe(value);
@@ -133,9 +133,9 @@ describe("object identifiers", () => {
     expect(decodeOid(bytes(text), readTlv(bytes(text), 0))).toBe(oid);
   });
 
-  it("survive the round trip", () => {
+  it("survive the round trip", async () => {
     const arcs = fc.tuple(fc.nat(2), fc.nat(39), fc.array(fc.nat({ max: 2 ** 31 }), { maxLength: 12 }));
-    fc.assert(
+    await fc.assert(
       fc.property(arcs, ([a, b, rest]) => {
         const oid = [a, b, ...rest].join(".");
         const der = encodeOid(oid);
@@ -190,12 +190,12 @@ describe("times", () => {
     }
   });
 
-  it("survive the round trip in every year", () => {
+  it("survive the round trip in every year", async () => {
     const [first, last] = [
       Date.parse("0000-01-01T00:00:00Z") / 1000,
       Date.parse("9999-12-31T23:59:59Z") / 1000,
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: first, max: last }), (seconds) => {
         const der = encodeTime(seconds * 1000);
         const tlv = readTlv(der, 0);

@@ -66,9 +66,9 @@ describe("IP addresses", () => {
     expect(() => parseIpAddress(text)).toThrowError(expect.objectContaining({ code: "value-invalid" }));
   });
 
-  it("round-trip in the format of Node.js URL", () => {
+  it("round-trip in the format of Node.js URL", async () => {
     const group = fc.oneof(fc.constant(0), fc.nat(0xffff));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(group, { minLength: 8, maxLength: 8 }), (groups) => {
         const bytes = Uint8Array.from(groups.flatMap((g) => [g >> 8, g & 0xff]));
         const text = formatIpAddress(bytes);
@@ -116,8 +116,8 @@ describe("encoders", () => {
     );
   });
 
-  it("preserve every combination of key usage bits", () => {
-    fc.assert(
+  it("preserve every combination of key usage bits", async () => {
+    await fc.assert(
       fc.property(fc.subarray([...keyUsageBits]), (bits) => {
         const der = encodeKeyUsage(bits, false);
         // The value starts after SEQUENCE, OID (5 bytes) and OCTET STRING.

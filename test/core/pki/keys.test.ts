@@ -177,9 +177,9 @@ describe("readPrivateKey", needs("openssl"), () => {
     expect(readPrivateKey(readFileSync(join(pki, "ca.key"))).format).toBe("sec1");
   });
 
-  it("throws only coded errors on mutated input, and never leaks the key", () => {
+  it("throws only coded errors on mutated input, and never leaks the key", async () => {
     const ders = [parsePem(rsa).blocks[0]!.der, parsePem(ec).blocks[1]!.der];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...ders), fc.nat(), fc.nat(255), fc.boolean(), (der, where, value, cut) => {
         const bytes = [...der];
         bytes.splice(where % bytes.length, 1, ...(cut ? [] : [value]));

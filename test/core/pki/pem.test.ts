@@ -131,12 +131,12 @@ describe("replacePemBlocks", () => {
     );
   });
 
-  it("preserves arbitrary garbage between blocks", () => {
+  it("preserves arbitrary garbage between blocks", async () => {
     const junk = fc
       .string({ unit: "binary-ascii" })
       .map((s) => (s === "" ? "" : `${s.replaceAll("-----", "")}\n`));
     const block = fc.uint8Array({ minLength: 1, maxLength: 90 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(junk, block), { minLength: 1, maxLength: 6 }),
         junk,
@@ -159,7 +159,7 @@ describe("replacePemBlocks", () => {
     );
   });
 
-  it("never throws on arbitrary input", () => {
+  it("never throws on arbitrary input", async () => {
     const pieces = fc.constantFrom(
       "-----BEGIN A-----",
       "-----END A-----",
@@ -172,7 +172,7 @@ describe("replacePemBlocks", () => {
       " ",
       "=",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(pieces, { maxLength: 40 }), (list) => {
         const content = Buffer.from(list.join(""));
         const { blocks } = parsePem(content);

@@ -107,7 +107,7 @@ describe("a leaf certificate in an object", () => {
       createPublicKey(made.old.key.keyObject).export({ format: "jwk" }),
     );
 
-    for (const key of ["", pairOf(stranger).key, forged.export({ type: "sec1", format: "pem" }).toString()]) {
+    for (const key of ["", pairOf(stranger).key, forged.export({ type: "sec1", format: "pem" })]) {
       expect(select({ crt, key })).toMatchObject({ verdict: "no-key", hasKey: false });
       expect(update({ crt, key })).toEqual({});
     }
@@ -115,8 +115,7 @@ describe("a leaf certificate in an object", () => {
 
   it("is replaced without a change to its neighbours or to the format of its key", async () => {
     const other = pairOf(await leaf({ commonName: "other" }));
-    const pkcs8 = ({ key }: LabPair): string =>
-      key.keyObject.export({ type: "pkcs8", format: "pem" }).toString();
+    const pkcs8 = ({ key }: LabPair): string => key.keyObject.export({ type: "pkcs8", format: "pem" });
     const bundle = (pair: LabPair): string =>
       `# 注释\n${pairOf(pair).crt}${other.crt}${other.key}${pkcs8(pair)}`;
     expect(update({ bundle: bundle(made.old), ...other })).toEqual({ bundle: bundle(made.current) });

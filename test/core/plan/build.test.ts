@@ -50,12 +50,13 @@ function reportedBy(plan: Plan): readonly string[] {
 const refusalsOf = (plan: Plan): readonly string[] =>
   plan.refusals.map(encodeRefusal).map(({ code, slot }) => `${code} ${slot}`);
 
-const leaf = async (root: string, changes: Partial<typeof apiserverLeaf>): Promise<void> =>
-  void (await replacePair(root, "apiserver", {
+const leaf = async (root: string, changes: Partial<typeof apiserverLeaf>): Promise<void> => {
+  await replacePair(root, "apiserver", {
     ...apiserverLeaf,
     authority: authorityIn(root, "ca"),
     ...changes,
-  }));
+  });
+};
 
 describe("the default selection", () => {
   it("is empty on a healthy node: no step, no guard, no refusal", async () => {
@@ -516,7 +517,7 @@ describe("for arbitrary facts", () => {
       ...[...healthy.authorities.values()].flatMap(({ slot }) => [slot.certificate.path, slot.key.path]),
       ...healthy.keyPairs.flatMap(({ slot }) => [slot.publicKey.path, slot.privateKey.path]),
     ]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(defect, { maxLength: 5 }), wish, (defects, { all, keepKey, named }) => {
         const facts = damaged(healthy, defects);
         const ids = [...facts.slots.keys()];

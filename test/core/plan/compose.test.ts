@@ -23,8 +23,8 @@ function issued(keyKept: boolean): ReadonlyMap<string, IssuedMaterial> {
 const filler = fc.stringMatching(/^[a-z# \t]{0,20}$/).map((line) => `${line}\n`);
 
 describe("composing a certificate file", () => {
-  it("replaces only the certificate at the given index, whatever surrounds it", () => {
-    fc.assert(
+  it("replaces only the certificate at the given index, whatever surrounds it", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(filler, fc.nat({ max: 7 })), { minLength: 1, maxLength: 4 }),
         fc.nat(),
@@ -90,7 +90,7 @@ describe("composing a certificate file", () => {
 describe("composing a key file", () => {
   const keyOf = (namedCurve: string): Uint8Array => {
     const { privateKey } = newKeyPair("ec", { namedCurve });
-    return Buffer.from(privateKey.export({ type: "sec1", format: "pem" }).toString());
+    return Buffer.from(privateKey.export({ type: "sec1", format: "pem" }));
   };
   const parametersOf = (oid: string): string => text(encodePem("EC PARAMETERS", encodeOid(oid)));
   const parameters = parametersOf("1.2.840.10045.3.1.7");
@@ -111,7 +111,7 @@ describe("composing a key file", () => {
   // https://github.com/kubernetes/kubernetes/issues/40589
   it("keeps only the key when the parameters are for another curve or for none", () => {
     const { privateKey } = newKeyPair("rsa", { modulusLength: 2048 });
-    const rsa = Buffer.from(privateKey.export({ type: "pkcs1", format: "pem" }).toString());
+    const rsa = Buffer.from(privateKey.export({ type: "pkcs1", format: "pem" }));
     const old = `${parametersOf("1.3.132.0.34")}${pem("EC PRIVATE KEY", 1)}`;
     for (const key of [rsa, keyOf("prime256v1")]) expect(renewed(old, key)).toBe(text(key));
   });
@@ -183,7 +183,7 @@ describe("composing a kubeconfig", () => {
   });
 
   const realKey = (format: "sec1" | "pkcs8", key = newKeyPair("ec", { namedCurve: "P-256" })): string =>
-    key.privateKey.export({ type: format, format: "pem" }).toString();
+    key.privateKey.export({ type: format, format: "pem" });
   const keptKey = (keyPem: string): ReadonlyMap<string, IssuedMaterial> =>
     new Map([[slot, { certificateDer: fresh, keyPem: Buffer.from(keyPem), keyKept: true }]]);
 
@@ -213,8 +213,8 @@ describe("composing a kubeconfig", () => {
 });
 
 describe("canonical JSON", () => {
-  it("does not depend on the order of keys", () => {
-    fc.assert(
+  it("does not depend on the order of keys", async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.string(), fc.jsonValue()), (value) => {
         const reversed = Object.fromEntries(Object.entries(value).toReversed());
         expect(canonicalJson(reversed)).toBe(canonicalJson(value));

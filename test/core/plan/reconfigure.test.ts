@@ -192,7 +192,9 @@ describe("the plan of an address change", () => {
 
   it("gives every API server the new endpoint's name first, even if one admin.conf was edited by hand", async () => {
     const input = await readCluster({
-      prepare: (root, node) => void (node === "m1" && setServer(root, "api.example", ["admin.conf"])),
+      prepare: (root, node) => {
+        if (node === "m1") setServer(root, "api.example", ["admin.conf"]);
+      },
     });
     const plan = planChange(input, [], "api.example:6443");
     expectOrder(plan, [

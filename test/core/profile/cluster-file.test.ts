@@ -1,5 +1,5 @@
 // Parsing cluster.yaml, and reporting every error with its line.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parseCluster } from "../../../src/app/target/cluster-files.ts";
 import type { ClusterNode } from "../../../src/core/model/cluster/cluster.ts";
@@ -357,8 +357,8 @@ describe("an error in a cluster file", () => {
     ]);
   });
 
-  it("is reported for every hostile host, user and jump value, which is never parsed as an option", () => {
-    fc.assert(
+  it("is reported for every hostile host, user and jump value, which is never parsed as an option", async () => {
+    await fc.assert(
       fc.property(fc.constantFrom("host", "user", "jump"), fc.string({ unit: "binary" }), (key, rest) => {
         const value = `-${rest}`;
         const text = [...head, "nodes:", `- {name: a, ssh: {${key}: ${JSON.stringify(value)}}}`].join("\n");
@@ -368,7 +368,7 @@ describe("an error in a cluster file", () => {
     );
   });
 
-  it("is always an AppError with a line number in the file", () => {
+  it("is always an AppError with a line number in the file", async () => {
     const line = fc.oneof(
       fc.constantFrom(
         ...head,
@@ -387,7 +387,7 @@ describe("an error in a cluster file", () => {
       ),
       fc.string(),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(line, { maxLength: 12 }), (lines) => {
         const text = lines.join("\n");
         for (const fault of faultsOf(text)) {
@@ -399,7 +399,7 @@ describe("an error in a cluster file", () => {
     );
   });
 
-  it("in one changed field is reported for that field, at its line", () => {
+  it("in one changed field is reported for that field, at its line", async () => {
     const broken = {
       "name: a": ["name: a b", "nodes[0].name"],
       "address: 10.0.0.1": ["address: -x", "nodes[0].address"],
@@ -415,7 +415,7 @@ describe("an error in a cluster file", () => {
       "    user: ops",
       "    sudo: true",
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.subarray(Object.keys(broken) as (keyof typeof broken)[]), (keys) => {
         const lines = [...head, "nodes:", ...good].map((text) => {
           const key = keys.find((one) => text.endsWith(one));

@@ -218,7 +218,9 @@ describe("an encrypted archive", () => {
     const here = await scene();
     const stop = new AbortController();
     const halted = openArchives({
-      hit: (point) => void (point === "archive.after-first-bytes" && stop.abort("SIGTERM")),
+      hit: (point) => {
+        if (point === "archive.after-first-bytes") stop.abort("SIGTERM");
+      },
     });
     await expect(halted.write(here.request, stop.signal)).rejects.toBe("SIGTERM");
     expect(readdirSync(here.out)).toEqual([]);

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { lstatSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { tarEnd, type TarEntry, tarHeader, tarPadding, tarSize } from "../../../src/core/codec/tar.ts";
 import { untar } from "../../support/age.ts";
@@ -83,7 +83,7 @@ describe("tar", () => {
     expect(details(path)).toEqual(["-rw-r----- 0/0 9663676416 2023-11-14 22:13:20 top/file"]);
   });
 
-  it("preserves long and non-ASCII names", () => {
+  it("preserves long and non-ASCII names", async () => {
     const segment = fc.string({
       unit: fc.constantFrom("a", "Z", "0", ".", "-", "_", " ", "证", "é"),
       minLength: 1,
@@ -95,7 +95,7 @@ describe("tar", () => {
         { minLength: 1, maxLength: 6 },
       )
       .map((names) => names.join("/"));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(path, { minLength: 1, maxLength: 4 }), (paths) => {
         const entries = paths.map((each) => ({ ...file, path: each, sizeBytes: 0 }));
         expect(tarOutput(saved(archiveOf(entries)))).toEqual(paths);

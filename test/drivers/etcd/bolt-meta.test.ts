@@ -5,10 +5,14 @@ import { boltHeadBytes, readBoltHead } from "../../../src/drivers/etcd/bolt-meta
 /** Page header and meta as bbolt writes them (db.go, meta.write): 4 pages of 4 KiB. */
 function page(order: "BE" | "LE", changes: { readonly version?: number } = {}): Buffer {
   const head = Buffer.alloc(boltHeadBytes);
-  const word = (value: number, at: number): void =>
-    void (order === "BE" ? head.writeUInt32BE(value, at) : head.writeUInt32LE(value, at));
-  const long = (value: bigint, at: number): void =>
-    void (order === "BE" ? head.writeBigUInt64BE(value, at) : head.writeBigUInt64LE(value, at));
+  const word = (value: number, at: number): void => {
+    if (order === "BE") head.writeUInt32BE(value, at);
+    else head.writeUInt32LE(value, at);
+  };
+  const long = (value: bigint, at: number): void => {
+    if (order === "BE") head.writeBigUInt64BE(value, at);
+    else head.writeBigUInt64LE(value, at);
+  };
   word(0xed0cdaed, 16);
   word(changes.version ?? 2, 20);
   word(4096, 24);

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { parseKubeconfig } from "../../../src/core/formats/kubeconfig.ts";
 import type { ReadRange } from "../../../src/drivers/etcd/bolt-reader.ts";
@@ -121,7 +121,7 @@ describe("the members in etcd's database", needs("etcd", "etcdctl"), () => {
     // Page headers and element tables come first in a page.
     const damage = fc.array(fc.tuple(fc.nat(15), fc.nat(200), fc.nat(255)), { minLength: 1, maxLength: 30 });
     await fc.assert(
-      fc.asyncProperty(damage, fc.nat(intact.length * 4), async (changes, size) => {
+      fc.property(damage, fc.nat(intact.length * 4), async (changes, size) => {
         const bytes = Buffer.from(intact.subarray(0, size));
         for (const [page, offset, value] of changes) bytes[page * 4096 + offset] = value;
         const members = await readStoredMembers(async (offset, length) =>

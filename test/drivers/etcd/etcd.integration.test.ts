@@ -52,6 +52,7 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
     made.client = await clientPair(made.ca, valid);
     made.server = await serverPair(made.ca, valid);
     made.expiredServer = await serverPair(made.ca, expired);
+    const serverOnly = await serverPair(made.ca, valid, ["serverAuth"]);
     servers.push(
       ...(await Promise.all([
         startEtcd({ tls: writeTls(made.ca, made.server) }),
@@ -59,7 +60,7 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
           tls: writeTls(made.ca, made.expiredServer),
           more: ["--enable-grpc-gateway=false"],
         }),
-        startEtcd({ tls: writeTls(made.ca, await serverPair(made.ca, valid, ["serverAuth"])) }),
+        startEtcd({ tls: writeTls(made.ca, serverOnly) }),
       ])),
     );
   });

@@ -38,7 +38,9 @@ afterAll(closeServers);
 describe("a check with a kubeconfig", () => {
   it("reads the expired certificate of an API server, and sends it no request", async () => {
     let requests = 0;
-    const { port } = await https(await servingPair(authority, expired), () => void requests++);
+    const { port } = await https(await servingPair(authority, expired), () => {
+      requests += 1;
+    });
     const { connection } = await readWithKubeconfig(sourceFor(port), options);
     expect(connection?.served).toMatchObject({ state: "served", chain: [expired] });
     expect(String(connection?.failure)).toContain("its certificate has expired");

@@ -1,6 +1,6 @@
 // The conversion of API objects to facts.
 import { createHash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Json } from "../../../src/core/model/untrusted-json.ts";
 import { parseCallers } from "../../../src/drivers/kubernetes/in-cluster/parse-callers.ts";
@@ -81,9 +81,9 @@ describe("a value of a Secret", () => {
     expect(fields[2]?.certificates).toHaveLength(2);
   });
 
-  it("never throws, whatever is damaged", () => {
+  it("never throws, whatever is damaged", async () => {
     const values = fc.constantFrom(leafPem + key, Buffer.from(keyPem(ca)).toString(), yamlKubeconfig);
-    fc.assert(
+    await fc.assert(
       fc.property(values, fc.nat(), fc.nat(80), fc.string(), (text, at, length, inserted) => {
         const start = at % text.length;
         expect(() => parseSecret(text.slice(0, start) + inserted + text.slice(start + length))).not.toThrow();

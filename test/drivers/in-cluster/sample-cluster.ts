@@ -218,6 +218,7 @@ async function createCustomResources(kube: KubeClient, create: Create): Promise<
     await waitUntil(async () => (await kube.get(path)) !== null);
     if (object !== null) await create(path, "a", { apiVersion: `${group}/v1`, kind, ...object });
   };
+  const expiredPair = await issue("expired", expired);
   await Promise.all([
     define("certificates.cert-manager.io", { spec: { secretName: "web-tls" }, status: { renewalTime } }),
     define("gateways.gateway.networking.k8s.io", {
@@ -225,7 +226,7 @@ async function createCustomResources(kube: KubeClient, create: Create): Promise<
     }),
     define("working.example.com", {}, hook),
     define("empty.example.com", null, hook),
-    define("expired.example.com", {}, await issue("expired", expired)),
+    define("expired.example.com", {}, expiredPair),
   ]);
 }
 

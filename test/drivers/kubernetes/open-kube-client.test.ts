@@ -94,7 +94,7 @@ describe("authentication", () => {
     const seen = new Set<string>();
     const kube = await clientOf((request, response) => {
       const socket = request.socket as TLSSocket;
-      seen.add(`${socket.getPeerCertificate().subject.CN} ${socket.remotePort}`);
+      seen.add(`${String(socket.getPeerCertificate().subject.CN)} ${socket.remotePort}`);
       say(response, {});
     });
     for (let round = 0; round < 3; round++) await kube.get(things);
@@ -329,6 +329,7 @@ describe("a custom transport", () => {
     const dial: Dial = async (target) => {
       dialled.push(target);
       const socket = connect(port, "127.0.0.1");
+      // @ts-expect-error -- @types/node omits the documented pair of Node.js streams.
       return Duplex.from({ readable: socket, writable: socket });
     };
     const kubeconfig = join(freshFolder(), "config");

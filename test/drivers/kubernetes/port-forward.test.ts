@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { Duplex } from "node:stream";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { KubeClient } from "../../../src/drivers/kubernetes/client/client.ts";
 import { openKubeClient } from "../../../src/drivers/kubernetes/client/open-kube-client.ts";
@@ -161,9 +161,9 @@ describe("WebSocket messages", () => {
     expect([pong[0], pong[1], pong[2]! ^ pong[6]!]).toEqual([0x8a, 0x81, 7]);
   });
 
-  it("are reassembled regardless of frame and chunk boundaries", () => {
+  it("are reassembled regardless of frame and chunk boundaries", async () => {
     const parts = fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(parts, { maxLength: 5 }), fc.integer({ min: 1, max: 30 }), (messages, step) => {
         const bytes = Buffer.concat(
           messages.flatMap((each) =>

@@ -66,7 +66,7 @@ async function serve(
   const answer: RequestListener = (request, response) => {
     const { method = "", url = "" } = request;
     const client = (request.socket as TLSSocket).getPeerCertificate().subject;
-    asked.push(`${method} ${url} ${client?.CN ?? "nobody"}`);
+    asked.push(`${method} ${url} ${String(client?.CN ?? "nobody")}`);
     let body = "";
     request.on("data", (chunk: Buffer) => (body += chunk.toString()));
     request.once("end", () => {

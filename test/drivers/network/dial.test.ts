@@ -76,7 +76,9 @@ describe("a route that opens after the deadline", () => {
     setDeadlines({ min: neverMs, dial: deadlineMs });
     const outcomes: string[] = [];
     onTestFinished(
-      subscribeToActivities((event) => void (event.type === "end" && outcomes.push(event.outcome))),
+      subscribeToActivities((event) => {
+        if (event.type === "end") outcomes.push(event.outcome);
+      }),
     );
     const endpoint = await http((_, response) => response.end("ok"));
     expect(await openProbes({ dial }).checkHealth(endpoint, "/readyz")).not.toHaveProperty("isSilent");

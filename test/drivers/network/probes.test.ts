@@ -82,11 +82,16 @@ describe("the certificate presented", () => {
   it("times out at the deadline, regardless of what the server sends", async () => {
     setDeadlines({ min: neverMs, probe: 300 });
     const hurried = openProbes();
+    // The second server sends the beginning of a TLS record, byte by byte.
+    const [mute, slow, muteHttps] = [
+      await silent(),
+      await silent("\u0016\u0003\u0003\u003f\u0000"),
+      await silent(),
+    ];
     const results = await Promise.all([
-      hurried.served(await silent()),
-      // The beginning of a TLS record, byte by byte.
-      hurried.served(await silent("\u0016\u0003\u0003\u003f\u0000")),
-      hurried.checkHealth(await silent(), "/readyz"),
+      hurried.served(mute),
+      hurried.served(slow),
+      hurried.checkHealth(muteHttps, "/readyz"),
     ]);
     expect(results[0]).toEqual({ state: "unknown", isSilent: true, reason: "no answer in time" });
     expect(results[1]).toMatchObject({ state: "unknown" });

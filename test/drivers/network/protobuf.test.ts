@@ -1,5 +1,5 @@
 // The protobuf wire format: the specification's examples, round trips and malformed input.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
 import { CodedReason } from "../../../src/core/model/reason.ts";
@@ -25,8 +25,8 @@ describe("protocol buffers", () => {
     expect(hex(encodeMessage([[536_870_911, "varint", true]]))).toBe("f8ffffff0f01");
   });
 
-  it("round-trips every integer and string", () => {
-    fc.assert(
+  it("round-trips every integer and string", async () => {
+    await fc.assert(
       fc.property(
         fc.array(
           fc.record({
@@ -50,8 +50,8 @@ describe("protocol buffers", () => {
     );
   });
 
-  it("round-trips negative numbers as two's complement", () => {
-    fc.assert(
+  it("round-trips negative numbers as two's complement", async () => {
+    await fc.assert(
       fc.property(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), (value) => {
         expect(decodeMessage(encodeMessage([[4, "varint", value]])).int(4)).toBe(value);
       }),
@@ -71,8 +71,8 @@ describe("protocol buffers", () => {
     }
   });
 
-  it("throws only the expected error for arbitrary bytes", () => {
-    fc.assert(
+  it("throws only the expected error for arbitrary bytes", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         const fault = faultOf(bytes);
         if (fault !== null) expect(fault).toMatchObject({ reason: expect.any(CodedReason) });

@@ -1,5 +1,5 @@
 // Shell quoting: the shell receives any value unchanged and executes none of it.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, describe, expect, it } from "vitest";
 import { assign, quote } from "../../../src/drivers/system/quote.ts";
 import { describeShells, openLocalShell, type ShellName } from "../../support/local-shell.ts";
@@ -36,7 +36,7 @@ describeShells(shells, "a quoted word, %s", (shell) => {
 
   it("reaches the shell unchanged, as an argument and as a variable", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(word, { maxLength: 20 }), async (words) => {
+      fc.property(fc.array(word, { maxLength: 20 }), async (words) => {
         const lines = words.map(
           (one) => `${assign({ value: one })}\nprintf '%s\\0%s\\0' ${quote(one)} "$value"\n`,
         );

@@ -67,7 +67,7 @@ export interface ChildEnd {
   readonly stderr: string;
 }
 
-/** Bundles a TypeScript program (Node 20 cannot run one) and starts it. */
+/** Bundles a TypeScript program, so that a user who cannot read the checkout can start it. */
 export function bundleChild(source: string): Child {
   requireIntegrationTier("kills a child process");
   const directory = mkdtempSync(join(tmpdir(), "perennial-child-"));
@@ -79,7 +79,7 @@ export function bundleChild(source: string): Child {
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
   });
   return {
     file,

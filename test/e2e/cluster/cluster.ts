@@ -87,13 +87,23 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     ...hosts,
     image: (name) =>
       `rig.invalid/${name}:${name === "tool" ? "1" : name === "etcd" ? readSetting(directory, "ETCD_TAG") : version}`,
-    addImage: async (name, files) => void (await hosts.run(["image", name, ...files])),
-    setEndpoint: async (kind) => void (await hosts.run(["endpoint", kind])),
+    addImage: async (name, files) => {
+      await hosts.run(["image", name, ...files]);
+    },
+    setEndpoint: async (kind) => {
+      await hosts.run(["endpoint", kind]);
+    },
     kubectl: (args, commandOptions) => hosts.run(["net", ...kubectl, ...args], commandOptions),
     underLoad: (action) => underLoad(cluster, action),
-    setLatency: async (ms) => void (await hosts.run(["latency", String(ms)])),
-    fill: async (mebibytes) => void (await hosts.run(["fill", String(mebibytes)])),
-    reboot: async (...names) => void (await hosts.run(["reboot", ...names])),
+    setLatency: async (ms) => {
+      await hosts.run(["latency", String(ms)]);
+    },
+    fill: async (mebibytes) => {
+      await hosts.run(["fill", String(mebibytes)]);
+    },
+    reboot: async (...names) => {
+      await hosts.run(["reboot", ...names]);
+    },
   };
   return cluster;
 }

@@ -100,8 +100,12 @@ export async function startHosts(script: string, env: Readonly<Record<string, st
     ssh,
     exec: (host, command, options) => run(["ssh", host, command], options),
     net: (argv, options) => start(["net", ...argv], options).result,
-    expire: async (...flags) => void (await run(["expire", ...flags])),
-    mark: async () => void (await run(["mark"])),
+    expire: async (...flags) => {
+      await run(["expire", ...flags]);
+    },
+    mark: async () => {
+      await run(["mark"]);
+    },
     prove: async ({ only = ".", except = "", rolled } = {}) => {
       const args = ["prove", ...(rolled ? ["-rolled", ...rolled] : [])];
       const { code, out, err } = await start(args, { env: { ONLY: only, EXCEPT: except } }).result;

@@ -58,7 +58,9 @@ export async function deployScenario(
       env: { ...options.env, HA_DIR: cluster.directory },
     });
 
-  onTestFinished(async () => void (await start(["remove", name]).result));
+  onTestFinished(async () => {
+    await start(["remove", name]).result;
+  });
   const env = { REPLICAS: String(replicas), RELOAD: reloads ? "1" : "", CALLER: caller ?? "" };
   requireSuccess(`webhooks.sh deploy ${kind}`, await start(["deploy", kind, name], { env }).result);
   return {

@@ -64,7 +64,9 @@ const finding = async (code: string): Promise<CliResult> => {
 let kube: KubeClient;
 /** For the time of one test. */
 const create = (path: string, name: string, rest: object = {}) => {
-  onTestFinished(async () => void (await kube.remove(`${path}/${name}`, { graceSeconds: 0 })));
+  onTestFinished(async () => {
+    await kube.remove(`${path}/${name}`, { graceSeconds: 0 });
+  });
   return kube.create(path, { metadata: { name }, ...rest });
 };
 
@@ -233,12 +235,9 @@ describe("the advice", () => {
     expect(await typeAdvice("error job-not-started: kubectl", homeless, asAdmin)).toContain(
       "FailedScheduling",
     );
-    onTestFinished(
-      async () =>
-        void (await must(
-          `ctr -n k8s.io images rm ${imageName} $(ctr -n k8s.io images ls -q 'name~=perennial-test')`,
-        )),
-    );
+    onTestFinished(async () => {
+      await must(`ctr -n k8s.io images rm ${imageName} $(ctr -n k8s.io images ls -q 'name~=perennial-test')`);
+    });
     const fill = { FILE: buildImage(freshFolder(), programPath("busybox")) };
     await typeAdvice("error job-not-started: ctr", await started("bare", { nodeName: "m1" }, 1), {
       ...asRoot,

@@ -227,7 +227,8 @@ export type RepairRefusal = { readonly target: RepairTarget; readonly deadlock?:
   | { readonly code: "not-found"; readonly known: readonly string[] }
   /** Something that the repair depends on could not be read. */
   | { readonly code: "not-read"; readonly what: string; readonly reason: Reason }
-  | { readonly code: "service-missing" | "external-backend"; readonly address: BackendAddress }
+  | { readonly code: "service-missing"; readonly address: BackendAddress }
+  | { readonly code: "external-backend"; readonly address: BackendAddress }
   /** No Secret that the pods mount has the serving certificate and its key. */
   | {
       readonly code: "secret-unknown";

@@ -103,8 +103,10 @@ function streamOver({ socket, head }: Upgraded, pod: PodPort): Duplex {
         stream.destroy(error instanceof AppError ? error : failure(pod, foreignText(String(error))));
       }
     },
-    onEnd: (error) =>
-      void (error ? stream.destroy(failure(pod, foreignText(error.message))) : stream.push(null)),
+    onEnd: (error) => {
+      if (error) stream.destroy(failure(pod, foreignText(error.message)));
+      else stream.push(null);
+    },
   });
   return stream;
 }

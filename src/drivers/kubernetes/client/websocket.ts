@@ -54,7 +54,9 @@ export function attachWebSocket(socket: Duplex, handlers: WebSocketHandlers): Se
   receiver.on("ping", (payload: Buffer) => sender.pong(payload, true));
   receiver.on("conclude", () => end());
   receiver.on("error", end);
-  socket.on("data", (chunk: Buffer) => void (hasEnded || receiver.write(chunk)));
+  socket.on("data", (chunk: Buffer) => {
+    if (!hasEnded) receiver.write(chunk);
+  });
   socket.on("error", end);
   // Without a close frame, the data may be incomplete.
   socket.once("close", () => end(new Error("the connection broke off")));

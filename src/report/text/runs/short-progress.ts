@@ -144,8 +144,10 @@ function isRoutine(event: RunEvent): boolean {
 }
 
 function record(section: Section, event: RunEvent): void {
-  const track = (name: string, isPending: boolean): void =>
-    void (isPending ? section.pending.add(name) : section.pending.delete(name));
+  const track = (name: string, isPending: boolean): void => {
+    if (isPending) section.pending.add(name);
+    else section.pending.delete(name);
+  };
   section.events.push(event);
   if (event.type === "phase-started" && event.phase === "roll") section.label = "roll";
   if (event.type === "node-started" || event.type === "node-done" || event.type === "worker-failed")
