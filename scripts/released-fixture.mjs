@@ -23,12 +23,11 @@
 // A plan records its root, but the fixture is unpacked to a different place each time, so the root is /proc/self/cwd. Every leaf
 // certificate has expired, and its replacement is valid as long as its CA, until 2124, so the fixture does not age.
 import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { brotliCompressSync, constants } from "node:zlib";
-import { build } from "esbuild";
 import { run } from "./run.mjs";
 
 const root = resolve(import.meta.dirname, "..");
@@ -44,40 +43,9 @@ const long = ["--validity", "90y", "--key-algorithm", "ECDSA-P256"];
 /** The certificates to renew on several nodes. A subset is enough, because the plan and the journal are stored three times. */
 const some = ["apiserver", "admin.conf", "etcd-server", ...long];
 
-/** Test helpers import vitest, but the functions that are called here do not use it. */
-const withoutTestRunner = {
-  name: "without-test-runner",
-  setup(builder) {
-    builder.onResolve({ filter: /^vitest$/ }, ({ path }) => ({ path, namespace: "unused" }));
-    builder.onLoad({ filter: /.*/, namespace: "unused" }, () => ({ contents: "module.exports = {};" }));
-  },
-};
-
-/** Keeps `import.meta.dirname` of each module, which would otherwise become the directory of the bundle. */
-const withOwnDirectory = {
-  name: "with-own-directory",
-  setup(builder) {
-    builder.onLoad({ filter: /\.(?:ts|mjs)$/ }, ({ path }) => ({
-      contents: readFileSync(path, "utf8").replaceAll("import.meta.dirname", JSON.stringify(dirname(path))),
-      loader: "default",
-    }));
-  },
-};
-
-/** Bundles and imports a TypeScript module, which Node.js 20 cannot load directly. */
-async function load(path) {
-  const outfile = join(work, `${path.replaceAll("/", "-")}.mjs`);
-  const esm = { bundle: true, platform: "node", format: "esm", target: "node20", logLevel: "error" };
-  // Bundled CommonJS libraries need `require`.
-  const banner = { js: 'const require = process.getBuiltinModule("module").createRequire(import.meta.url);' };
-  await build({
-    ...esm,
-    entryPoints: [path],
-    outfile,
-    banner,
-    plugins: [withoutTestRunner, withOwnDirectory],
-  });
-  return import(pathToFileURL(outfile).href);
+/** Imports a module by its absolute path. */
+function load(path) {
+  return import(pathToFileURL(path).href);
 }
 
 function ask(words, { cwd = folder, env = {} } = {}) {
