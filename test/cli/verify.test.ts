@@ -25,6 +25,14 @@ describe("verify", () => {
     });
   });
 
+  it("names --no-probe if that flag limits it to files", async () => {
+    const { code, err } = await runCli(["verify", "--root", await controlPlane(), "--no-probe"], {
+      now: today,
+    });
+    expect(code).toBe(2);
+    expect(err).toMatch(/^error: .*--no-probe.*\nhint: .*: perennial verify --probe --root \S+\n/);
+  });
+
   it("compares the API server's served certificate with its file, and verifies that it accepts a write", async () => {
     const { root, calls } = await node();
     const report = await verified(root);

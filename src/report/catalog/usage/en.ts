@@ -43,9 +43,9 @@ export const usageWords = {
     },
     "needs-probe": {
       meaning:
-        "`verify` checks running processes, but the command was given only a directory of node files and `--probe` is not set.",
+        "`verify` checks running processes, but `--no-probe`, or a directory of node files without `--probe`, limits the command to files.",
       message: ({ nodes }) =>
-        `verify checks running processes, but only the files${nodes.length === 0 ? "" : ` of ${nodes.join(", ")}`} were specified (--root or root:); add ${flags.probe} to let it connect to the processes`,
+        `verify checks running processes, but this command may only access files${nodes.length === 0 ? "" : ` on ${nodes.join(", ")}`} (${flags.noProbe}, --root or root:); use ${flags.probe} to let it connect to the processes`,
       actions: {
         "verify-with-probe":
           "if the node's Kubernetes components run on this machine, let verify connect to them",

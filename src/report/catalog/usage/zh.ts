@@ -40,9 +40,9 @@ export const usageWords: Translation<typeof englishWords> = {
       },
     },
     "needs-probe": {
-      meaning: "`verify` 需要访问运行中的节点，但只指定了节点的文件且未加 `--probe`。",
+      meaning: "`verify` 需要访问运行中的节点，但指定了 `--no-probe`，或只指定了节点的文件且未加 `--probe`。",
       message: ({ nodes }) =>
-        `verify 检查正在运行的进程，但只指定了文件${nodes.length === 0 ? "" : `（${nodes.join("、")}）`}（--root 或 root:）；加上 ${flags.probe} 才会连接这些进程`,
+        `verify 检查正在运行的进程，但本命令只能访问${nodes.length === 0 ? "" : ` ${nodes.join("、")} 上的`}文件（${flags.noProbe}、--root 或 root:）；使用 ${flags.probe} 才会连接这些进程`,
       actions: {
         "verify-with-probe": "如果该节点的 Kubernetes 组件就运行在本机，可允许 verify 连接它们",
         "check-files-only": "只检查文件",
