@@ -10,11 +10,9 @@ import { clusterStateDirectory } from "../../core/model/run/state-paths.ts";
 import { remainingManualSteps } from "../../core/plan/common/manual.ts";
 import { allSteps, installSteps } from "../../core/plan/common/steps.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
-import { suggestedPath } from "../../report/commands/cluster-file.ts";
 import { safeText } from "../../report/escape.ts";
 import { manualObject } from "../../report/manual-steps.ts";
 import { messagesFor } from "../../report/messages.ts";
-import { defaultProgramName } from "../../report/program-name.ts";
 import { localizeActions } from "../../report/text/action-text.ts";
 import { renderClosedError } from "../../report/text/error-text.ts";
 import { leftBehindLines } from "../../report/text/plans/left-behind-text.ts";
@@ -23,7 +21,6 @@ import { replacesExpired } from "../../report/text/plans/plan-summary.ts";
 import { describeUnverified } from "../../report/text/plans/unverified-text.ts";
 import { formatProgressLine, type ProgressLine } from "../../report/text/runs/events-text.ts";
 import { createShortProgress } from "../../report/text/runs/short-progress.ts";
-import { toolCommand } from "../../report/tool-command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { commandLine } from "../options/command-line.ts";
 import { parseWindow } from "../options/durations.ts";
@@ -32,6 +29,7 @@ import type { Io } from "../terminal/io.ts";
 import { openStatusLine } from "../terminal/status-line.ts";
 import { setNoticePrinter } from "../terminal/wait-notices.ts";
 import { reportOldCaCopies } from "./after-ca-renewal.ts";
+import { kubeconfigHint } from "./kubeconfig-hint.ts";
 import { parseLockHolder } from "./lock-holder.ts";
 import type { PrintNext } from "./next-step-last.ts";
 import { reportFailure } from "./run-failure.ts";
@@ -204,7 +202,7 @@ interface ReportContext {
   readonly options: NodeOptions & { readonly output: string };
   readonly io: Io;
   readonly printNext?: PrintNext | undefined;
-  /** If set, a recovery on one of its nodes mentions the renewal timer. */
+  /** If this machine is one of its nodes, a recovery mentions the renewal timer, and the advice about kubeconfigs differs. */
   readonly target?: Target | undefined;
 }
 
@@ -231,12 +229,7 @@ export function reportRun(
       !planCapabilities(plan).storesObjects &&
       result.issued.some(({ slot }) => /\/(?:admin\.conf|ca)$/.test(slot))
     )
-      printLine(
-        messages.access.afterRenewal(
-          // Without sudo, which would select root's kubeconfig.
-          toolCommand(["-f", options.file ?? suggestedPath()], defaultProgramName)("kubeconfig refresh"),
-        ),
-      );
+      printLine(kubeconfigHint(options.file, target, io.lang));
     if (target && isPreventableRecovery(plan) && lacksRenewalTimer(target)) printLine(messages.suggestTimer);
     // Print this first, because operators take the last lines as the next thing to do.
     printLine(messages.undoWith(commandLine(["rollback", result.run], targetArgs), replacesExpired(plan)));

@@ -44,6 +44,8 @@ export const accessEn = {
   issued: (path: string, notAfter: number) =>
     `Wrote ${path}, valid until ${formatDate(notAfter)}. Grant its permissions with role bindings.`,
   afterRenewal: (command: string) => `To update a kubeconfig outside the nodes, run there: ${command}`,
+  afterRenewalOnNode: (command: string) =>
+    `To update a kubeconfig outside the nodes, create a cluster file that reaches them over SSH, and run there: ${command}`,
 };
 
 export const accessWords = {

@@ -33,6 +33,8 @@ export const accessZh: typeof accessEn = {
   signed: { node: "证书已记录在控制平面上。", csr: "证书通过 CSR API 签发，未记录在节点上。" },
   issued: (path, notAfter) => `已写入 ${path}，有效期至 ${formatDateIso(notAfter)}。请通过角色绑定授予权限。`,
   afterRenewal: (command) => `如需更新节点之外的 kubeconfig，请在其所在机器上执行：${command}`,
+  afterRenewalOnNode: (command) =>
+    `如需更新节点之外的 kubeconfig，请在其所在机器上创建通过 SSH 连接各节点的集群文件，然后执行：${command}`,
 };
 
 export const accessWords: Translation<typeof englishWords> = {
