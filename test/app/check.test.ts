@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { en } from "../../src/report/catalog/en.ts";
 import { runCli } from "../support/cli.ts";
-import { controlPlane, today } from "../support/control-plane.ts";
+import { controlPlane, day, today } from "../support/control-plane.ts";
 import { fixture, unpackFixtures } from "../support/fixtures.ts";
 
 const now = Date.UTC(2026, 10, 22, 15, 40);
@@ -69,8 +69,8 @@ describe("exit codes", () => {
 
   it("--at evaluates another date without changing the clock", async () => {
     const root = fixture("kubeadm-valid/m1");
-    const at = async (day: string): Promise<number> =>
-      (await runCli(["check", "--root", root, "--at", day], { now })).code;
+    const at = async (date: string): Promise<number> =>
+      (await runCli(["check", "--root", root, "--at", date], { now })).code;
     expect([await at("2027-10-01"), await at("2027-11-01"), await at("2027-11-23")]).toEqual([0, 3, 3]);
     const { out } = await runCli(["check", "--root", root, "--at", "2027-11-23"], { now });
     expect(out).toContain("Nov 22, 2027");
@@ -78,6 +78,32 @@ describe("exit codes", () => {
     expect(JSON.parse(json.out)).toMatchObject({
       findings: expect.arrayContaining([expect.objectContaining({ code: "certificate-expired" })]) as unknown,
     });
+  });
+
+  it("leads from a future --at to a renewal that works today", async () => {
+    const root = await controlPlane();
+    const lastCommand = async (args: readonly string[]): Promise<string[]> => {
+      const { out } = await runCli(args, { now: today });
+      return /.* perennial (.*)\n$/.exec(out)?.[1]?.split(" ") ?? [];
+    };
+    const at = new Date(today + 400 * day).toISOString();
+    const check = await lastCommand(["check", "--root", root, "--at", at]);
+    expect(check).toEqual(["check", "--within", "430d", "--root", root]);
+    expect(await lastCommand(check)).toEqual(["renew", "--within", "430d", "-f", "cluster.yaml"]);
+
+    const distant = await lastCommand(["check", "--root", root, "--at", "9999-01-01"]);
+    expect((await runCli(distant, { now: today })).code).toBe(3);
+  });
+
+  it("adds no advice for today to a past --at, or to a future date without problems", async () => {
+    const root = await controlPlane();
+    const check = (clock: number, at: number) =>
+      runCli(["check", "--root", root, "--at", new Date(at).toISOString()], { now: clock });
+    const results = [await check(today + 401 * day, today + 400 * day), await check(today, today + day)];
+    expect(results.map(({ code, out }) => [code, out.includes("--within")])).toEqual([
+      [3, false],
+      [0, false],
+    ]);
   });
 
   it.each(["hosted-mesh-expired", "tos-expired"])(

@@ -5,9 +5,12 @@ import { checkTarget, checkCollected, hasSelectedCluster } from "../../../app/qu
 import { toolVersion } from "../../../app/version.ts";
 import { withSharedAuthorities } from "../../../core/checks/nodes/shared-authorities.ts";
 import type { CheckResult } from "../../../core/model/checks/check.ts";
+import { dayMs } from "../../../core/model/duration.ts";
 import { checkToJson } from "../../../report/json/check-json.ts";
+import { messagesFor } from "../../../report/messages.ts";
 import { renderCheck } from "../../../report/text/checks/check-text.ts";
-import { exitCodeOfFindings } from "../../exit-codes.ts";
+import { exitCodeOfFindings, exitCodes } from "../../exit-codes.ts";
+import { commandLine } from "../../options/command-line.ts";
 import { parseDuration, parseTimestampOption } from "../../options/durations.ts";
 import {
   refuseScope,
@@ -38,7 +41,8 @@ export interface CheckOptions extends NodeOptions, ScopeOptions {
 
 /** Runs `check`. Returns exit code 3 if any finding is a warning or critical. */
 export async function runCheck(options: CheckOptions, io: Io): Promise<number> {
-  const at = options.at === undefined ? io.now() : parseTimestampOption(options.at);
+  const now = io.now();
+  const at = options.at === undefined ? now : parseTimestampOption(options.at);
   const withinMs = parseDuration(options.within) * 1000;
   const { facts: file, output } = options;
   // The API server's current health is irrelevant with `--at`, and metrics do not include a next step.
@@ -76,9 +80,26 @@ export async function runCheck(options: CheckOptions, io: Io): Promise<number> {
         ...text,
         ...width,
         targetArgs: withScopeArguments(targetArgs, options),
-      }),
+      }) +
+      adviceForToday(result, { aheadMs: at - now, withinMs }, withScopeArguments(targetArgs, options), io),
   };
   return printOutcomes(compared, forms, io);
+}
+
+/**
+ * Returns the closing line of a check of a future date, whose advice would do nothing today. The line names the check that covers
+ * the same certificates now.
+ */
+function adviceForToday(
+  result: CheckResult,
+  { aheadMs, withinMs }: { readonly aheadMs: number; readonly withinMs: number },
+  targetArgs: readonly string[],
+  io: Io,
+): string {
+  if (aheadMs <= 0 || exitCodeOfFindings(result.worst) === exitCodes.ok) return "";
+  const days = Math.ceil((aheadMs + withinMs) / dayMs);
+  const command = commandLine(["check", "--within", `${days}d`], targetArgs);
+  return `${messagesFor(io.lang).check.adviceForToday(command)}\n`;
 }
 
 /** Reads the nodes even if `--kubeconfig` or `--context` names another cluster, and reports which cluster it read. */

@@ -64,6 +64,8 @@ export const check = {
     `no problems found: ${counted(certificates, "certificate")} and ${counted(authorities, "CA")} on ${node} as of ${formatDate(at)}`,
   firstEnd: (name: string, notAfter: number, residual: string) =>
     `; ${name} expires first, on ${formatDate(notAfter)} (${residual})`,
+  adviceForToday: (command: string) =>
+    `That advice applies on the date of --at. To see what to do today: ${command}`,
   summary: (counts: CheckCounts, node: string, at: number, hasWritten: boolean) =>
     `${[
       counted(counts.critical, "critical", "critical"),

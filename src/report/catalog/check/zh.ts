@@ -44,6 +44,7 @@ export const check: typeof english = {
   allWell: (certificates, authorities, node, at) =>
     `未发现问题：${node} 上共 ${certificates} 个证书、${authorities} 个 CA（截至 ${formatDateIso(at)}）`,
   firstEnd: (name, notAfter, residual) => `；最早到期的是 ${name}，${formatDateIso(notAfter)}（${residual}）`,
+  adviceForToday: (command) => `以上建议适用于 --at 指定的日期。查看今天该做什么：${command}`,
   summary: (counts, node, at, hasWritten) =>
     `${node}：严重 ${counts.critical} 项，警告 ${counts.warning} 项，提示 ${counts.info} 项（截至 ${formatDateIso(at)}）；${hasWritten ? "除创建后又删除的测试对象外，" : ""}未做任何改动`,
   nodes: (names) => (names.length === 1 ? (names[0] ?? "") : `${names.length} 个节点`),
