@@ -14,6 +14,8 @@ import { onAllPlatforms } from "./tags.ts";
 const sites = selectSites(process.env["PERENNIAL_E2E_SITES"] ?? "1:12");
 const platform = process.env["PERENNIAL_E2E_PLATFORM"] ?? defaultPlatform;
 const rotated = new Set(selectRotatedSites(sites));
+/** Five API servers with 400 MiB of data saturate two cores, where one of their 15 restarts can take over two minutes. */
+const rotationTimeoutMs = 3_600_000;
 
 /** The certificates of the API server and of etcd, and the cluster CA, below /etc. */
 const files = {
@@ -99,7 +101,7 @@ for (const site of sites.filter(({ kubernetes }) => kubernetes === platform))
       });
 
       if (rotated.has(site))
-        it("has all keys rotated under load", onAllPlatforms, async () => {
+        it("has all keys rotated under load", { ...onAllPlatforms, timeout: rotationTimeoutMs }, async () => {
           const { cluster, operator } = await arrive();
           await operator.type("init");
 
