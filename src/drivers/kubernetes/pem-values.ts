@@ -5,6 +5,7 @@ import {
   type ApiObject,
   certificateResources,
   formatObjectName,
+  type SearchedResource,
 } from "../../core/model/cluster/api-object.ts";
 import { toFailureReason } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
@@ -13,7 +14,7 @@ import type { KubeClient } from "./client/client.ts";
 import { toApiObject } from "./object-fields.ts";
 
 /** TKEStack stores its clusters' credentials in a resource of its own. */
-const resources = [
+const resources: readonly SearchedResource[] = [
   ...certificateResources,
   { group: "platform.tkestack.io", resource: "clustercredentials" },
 ];
@@ -39,11 +40,11 @@ export interface PemValues {
 export async function pemValues(client: KubeClient): Promise<PemValues> {
   const values: PemValue[] = [];
   const unread: { readonly kind: string; readonly reason: Reason }[] = [];
-  for (const { group, resource: kind } of resources) {
+  for (const { group, resource: kind, ...selection } of resources) {
     const path = group === "" ? `/api/v1/${kind}` : `/apis/${group}/v1/${kind}`;
     const resource = { group, version: "v1", resource: kind };
     try {
-      for await (const page of client.pages(path))
+      for await (const page of client.pages(path, selection))
         values.push(...page.flatMap((item) => valuesIn(toApiObject(resource, item))));
     } catch (error) {
       if (!isAppError(error, "api-refused")) throw error;

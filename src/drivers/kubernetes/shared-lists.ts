@@ -1,7 +1,7 @@
 // Lets the parallel readers of one snapshot list each resource once. Large lists are still streamed, one page at a time.
+import { withoutHelmReleases } from "../../core/model/cluster/api-object.ts";
 import { type Json, objectOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { KubeClient, KubeListOptions } from "./client/client.ts";
-import { helmReleaseType } from "./in-cluster/parse-stored.ts";
 import { rootCaQuery, tokenQuery } from "./pod-inputs.ts";
 import { parseApiGroup } from "./resources/discovery.ts";
 import { nodesPath } from "./resources/nodes.ts";
@@ -174,7 +174,7 @@ async function* listForAll(
     yield page;
   }
   // Any other term could have excluded a part of the subset.
-  if (subset && common.every((term) => term === `type!=${helmReleaseType}`))
+  if (subset && common.every((term) => term === withoutHelmReleases))
     kept.set(path, Promise.resolve([...found.values()]));
 }
 

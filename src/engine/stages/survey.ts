@@ -42,12 +42,10 @@ import { readSources } from "./sources.ts";
 
 const missing = { isRequired: true, isMissing: true } as const;
 
-/** The resources that are searched for copies. Helm's release Secrets are excluded: they are large and hold no PEM. */
 const searchedResources = certificateResources.map((one): ObjectQuery => ({
   ...one,
   namespace: null,
   name: null,
-  ...(one.resource === "secrets" && { fieldSelector: "type!=helm.sh/release.v1" }),
 }));
 
 /** Receives what a search reads, so that another check need not list it again. An object may be passed twice. */

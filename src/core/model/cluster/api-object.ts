@@ -35,9 +35,20 @@ export interface FieldRef {
   readonly encoding: "text" | "base64";
 }
 
+export const helmReleaseType = "helm.sh/release.v1";
+
+/** The field selector that omits Helm releases. They are compressed, and often most of the bytes in a cluster's Secrets. */
+export const withoutHelmReleases = `type!=${helmReleaseType}`;
+
+/** A resource in which certificates are searched. */
+export interface SearchedResource extends Resource {
+  /** Makes the API server omit the objects that hold no readable certificate. */
+  readonly fieldSelector?: string;
+}
+
 /** The built-in resources that can hold certificates. All of them are served as `v1`. */
-export const certificateResources: readonly Resource[] = [
-  { group: "", resource: "secrets" },
+export const certificateResources: readonly SearchedResource[] = [
+  { group: "", resource: "secrets", fieldSelector: withoutHelmReleases },
   { group: "", resource: "configmaps" },
   { group: "admissionregistration.k8s.io", resource: "validatingwebhookconfigurations" },
   { group: "admissionregistration.k8s.io", resource: "mutatingwebhookconfigurations" },

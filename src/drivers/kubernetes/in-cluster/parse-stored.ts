@@ -1,6 +1,7 @@
 // Converts a Secret or ConfigMap to facts, which never include a private key.
 import type { StoredField, StoredObject } from "../../../core/checks/in-cluster/facts.ts";
 import { pemMarks } from "../../../core/codec/object-field.ts";
+import { helmReleaseType } from "../../../core/model/cluster/api-object.ts";
 import { isObject, type Json } from "../../../core/model/untrusted-json.ts";
 import { isAuthority } from "../../../core/pki/extensions.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
@@ -8,8 +9,6 @@ import { isPublished, isOwn } from "../object-fields.ts";
 import { type DataObject, findLastWrite } from "../resources/data-objects.ts";
 import { toObjectMetadata } from "./parse-metadata.ts";
 import { decodeText, type PemValue, parsePemValue } from "./parse-pem-value.ts";
-
-export const helmReleaseType = "helm.sh/release.v1";
 
 const marks = [...pemMarks, "client-certificate-data"];
 const certificateName = /crt|cert/i;

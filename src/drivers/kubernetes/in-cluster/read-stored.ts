@@ -1,6 +1,6 @@
 // Reads the certificates in Secrets and ConfigMaps.
 import type { StoredObject } from "../../../core/checks/in-cluster/facts.ts";
-import { formatObjectName } from "../../../core/model/cluster/api-object.ts";
+import { formatObjectName, withoutHelmReleases } from "../../../core/model/cluster/api-object.ts";
 import type { Json } from "../../../core/model/untrusted-json.ts";
 import type { Certificate } from "../../../core/pki/certificate.ts";
 import { getDeadlineMs } from "../../system/deadlines.ts";
@@ -9,17 +9,11 @@ import { parseDataObject } from "../resources/data-objects.ts";
 import { rootCa } from "../resources/pods.ts";
 import { listInScope, type ScopedReader } from "./list-in-scope.ts";
 import { parseBundle } from "./parse-pem-value.ts";
-import {
-  type BundleCache,
-  helmReleaseType,
-  type StoredOptions,
-  toStoredObject,
-  mayHoldPem,
-} from "./parse-stored.ts";
+import { type BundleCache, type StoredOptions, toStoredObject, mayHoldPem } from "./parse-stored.ts";
 
-/** The API server leaves these objects out. Helm releases are often most of the bytes in a cluster's Secrets. */
+/** The API server leaves these objects out. */
 const fieldSelectors = {
-  secrets: `type!=${helmReleaseType},type!=kubernetes.io/service-account-token`,
+  secrets: `${withoutHelmReleases},type!=kubernetes.io/service-account-token`,
   configmaps: `metadata.name!=${rootCa}`,
 } as const;
 

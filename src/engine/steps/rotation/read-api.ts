@@ -37,7 +37,10 @@ export async function readPods(api: ClusterApi, { record, states }: KeyPolicy): 
 }
 
 /** Calls `visit` for each built-in object that holds PEM data. */
-export async function scanCopies(api: ClusterApi, visit: (object: ApiObject) => void): Promise<void> {
+export async function scanCopies(
+  api: Pick<ClusterApi, "scan">,
+  visit: (object: ApiObject) => void,
+): Promise<void> {
   await Promise.all(
     certificateResources.map((resource) =>
       api.scan({ ...resource, namespace: null, name: null }, (object) => {
