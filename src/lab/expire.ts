@@ -14,6 +14,7 @@ import { commonName, parseName } from "../core/pki/names.ts";
 import { encodePem, parsePem } from "../core/pki/pem.ts";
 import { isSamePublicKey } from "../core/pki/public-keys.ts";
 import { openCri } from "./cri-client.ts";
+import type { Container } from "./cri-messages.ts";
 import { type Lab, type LabHost, hostRootDirectory, runtimeSocketPath } from "./lab-file.ts";
 import { newSerial } from "./lab-issuer.ts";
 import { stopLabProcesses, startLabComponent } from "./processes.ts";
@@ -196,12 +197,24 @@ export async function restartPods(
   const before = new Set(sandboxes.map(({ id }) => id));
   const end = performance.now() + restartMs;
   while (performance.now() < end) {
-    const fresh = (await cri.containers()).filter(({ sandboxId }) => !before.has(sandboxId));
+    const isRecreated = arePodsRecreated(before, await cri.containers());
     // A member of a multi-node etcd does not recover, because its peers reject it.
-    if (fresh.length >= before.size && (!isAlone || (await isEtcdHealthy(lab, host)))) break;
+    if (isRecreated && (!isAlone || (await isEtcdHealthy(lab, host)))) break;
     await sleep(100);
   }
   cri.close();
+}
+
+/**
+ * Checks whether each old sandbox has a successor in which a container was started. Sandboxes are counted instead of containers,
+ * because a crashing API server has two containers.
+ */
+export function arePodsRecreated(
+  oldSandboxes: ReadonlySet<string>,
+  containers: readonly Pick<Container, "sandboxId" | "state">[],
+): boolean {
+  const started = containers.filter(({ state }) => state !== "created").map(({ sandboxId }) => sandboxId);
+  return new Set(started.filter((id) => !oldSandboxes.has(id))).size >= oldSandboxes.size;
 }
 
 async function isEtcdHealthy(lab: Lab, host: LabHost): Promise<boolean> {
