@@ -76,7 +76,18 @@ leaders_renew_leases() { leases_are_renewed 6 -n kube-system kube-scheduler kube
 # ---- Nodes and pods
 
 node_is_ready() { kube wait --timeout=0 --for=condition=Ready "node/$1"; }
-nodes_are_healthy() { leases_are_renewed 15 -n kube-node-lease && each "$NODES" node_is_ready; }
+
+csi_node_is_initialized() {
+  ! kube get "node/$1" -o jsonpath='{.status.conditions[?(@.type=="Ready")].message}' | grep -x 'CSINode is not yet initialized'
+}
+
+nodes_are_healthy() {
+  leases_are_renewed 15 -n kube-node-lease || return 1
+  # A kubelet that started before the API server can report its status before it has its CSINode, and reports again after 10 s.
+  # Perennial waits for Ready nodes only in a run on several nodes.
+  [ "$NODES" != m1 ] || retry 15 csi_node_is_initialized m1 || return 1
+  each "$NODES" node_is_ready
+}
 
 # system_pods_are_ready SECONDS
 system_pods_are_ready() { LIMIT=110 kube -n kube-system wait --timeout="$1s" --for=condition=Ready pods --all >/dev/null; }
