@@ -21,13 +21,14 @@ export async function encryptStream(
 ): Promise<EncryptedStream> {
   const { Encrypter, Decrypter } = await loadAge();
   const fileKey = new Uint8Array(16);
+  const parsed = await parseRecipients(recipients);
   const encrypter = new Encrypter();
-  for (const recipient of recipients) encrypter.addRecipient(recipient);
-  // This extra recipient captures the file key and adds no stanza to the header.
+  // One recipient stands for all, and captures the file key. The library refuses a classic recipient next to any other kind,
+  // whether it is a post-quantum one, which released versions accept, or a separate one that only captures the key.
   encrypter.addRecipient({
-    wrapFileKey(key) {
+    async wrapFileKey(key) {
       fileKey.set(key);
-      return [];
+      return (await Promise.all(parsed.map(async (recipient) => recipient.wrapFileKey(key)))).flat();
     },
   });
   const stream = await encrypter.encrypt(streamOf(plain));
@@ -41,6 +42,14 @@ export async function encryptStream(
     },
     forget: () => void fileKey.fill(0),
   };
+}
+
+/** The library exports no parser for recipients, so this reads a private field of its pinned version. */
+async function parseRecipients(texts: readonly string[]): Promise<readonly Age.Recipient[]> {
+  const { Encrypter } = await loadAge();
+  const encrypter = new Encrypter();
+  for (const text of texts) encrypter.addRecipient(text);
+  return encrypter["recipients"] as readonly Age.Recipient[];
 }
 
 /** Wraps the chunks in a stream that pulls them on demand, which keeps memory use low. */
