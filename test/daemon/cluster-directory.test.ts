@@ -79,7 +79,7 @@ it.each(["UTC", "Asia/Calcutta", "PRC", "US/Central", "CET", "EST", "JST", "Etc/
   },
 );
 
-it("reports a link into a directory that it may not read, and reads the other files", async () => {
+it("reports a link into a directory that it may not read, and reads the other files", () => {
   const directory = freshFolder();
   const closed = join(directory, "closed");
   mkdirSync(closed);
@@ -89,23 +89,25 @@ it("reports a link into a directory that it may not read, and reads the other fi
   chmodSync(closed, 0o000);
   onTestFinished(() => chmodSync(closed, 0o700));
   const denied = expect.stringMatching(/EACCES|permission denied/i);
-  expect(await withoutRoot(directory, () => listErrors(directory))).toEqual({
-    x: denied,
-    y: denied,
-    z: null,
-  });
+  expect(listErrorsWithoutRoot(directory)).toEqual({ x: denied, y: denied, z: null });
 });
 
-/** Runs `action` without the right of root to read every file. */
-async function withoutRoot<T>(directory: string, action: () => Promise<T>): Promise<T> {
-  if (process.geteuid?.() !== 0) return action();
+/**
+ * Lists the errors without the right of root to read every file. Another user may be unable to read the checkout, so a new process
+ * first loads all modules as root. In a shared worker, Node.js would search again for a package that another test has loaded.
+ */
+function listErrorsWithoutRoot(directory: string): unknown {
   for (const path of [directory, join(directory, "..")]) chmodSync(path, 0o755);
-  process.seteuid?.(65_534);
-  try {
-    return await action();
-  } finally {
-    process.seteuid?.(0);
-  }
+  const script = `
+    const [source, directory] = process.argv.slice(1);
+    const { openClusterDirectory } = await import(source);
+    await openClusterDirectory(directory, []).list();
+    if (process.geteuid() === 0) process.seteuid(65534);
+    const files = await openClusterDirectory(directory, []).list();
+    console.log(JSON.stringify(Object.fromEntries(files.map(({ id, error }) => [id, error?.en ?? null]))));`;
+  const source = new URL("../../src/daemon/cluster-directory.ts", import.meta.url).href;
+  const args = ["--input-type=module", "--eval", script, source, directory];
+  return JSON.parse(execFileSync(process.execPath, args, { encoding: "utf8" }));
 }
 
 it("reports a FIFO, a directory and a loop of links, and reads the other files", async () => {
