@@ -24,7 +24,9 @@ func watchAPIServer(host, address, kubeconfig string) {
 	admin := &apiClient{kubeconfig: kubeconfig, address: server, keepConnection: true, timeout: 2 * time.Second}
 	await := func(event, path string, isReached func(error) bool) {
 		for ; ; time.Sleep(interval / 2) {
-			_, err := send(client, must(http.NewRequest("GET", server+path, nil)))
+			request := must(http.NewRequest("GET", server+path, nil))
+			request.Close = true // a connection that was opened during the shutdown can outlive the listener
+			_, err := send(client, request)
 			if status := (*statusError)(nil); event == "ready" && errors.As(err, &status) && status.StatusCode == http.StatusUnauthorized {
 				_, err = admin.do("GET", path, "") // anonymous access is disabled
 			}
