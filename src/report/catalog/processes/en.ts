@@ -96,7 +96,8 @@ export const processesWords = {
         `the node is not ready${p.reason === "" ? "" : ` (${p.reason})`}${p.since === null ? "" : ` since ${formatDate(p.since)}`}`,
       actions: {
         "describe-node": "check the node's conditions",
-        "explain-kubelet-log": "search the kubelet's log for the cause",
+        "explain-kubelet-log":
+          "search the kubelet's log for the cause (if Perennial is not installed on that node, read the log, or copy it to a node that has Perennial)",
       },
     },
     "pod-crashing": {

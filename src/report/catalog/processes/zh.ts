@@ -92,7 +92,8 @@ export const processesWords: Translation<typeof englishWords> = {
         `节点未就绪${p.reason === "" ? "" : `（${p.reason}）`}${p.since === null ? "" : `，自 ${date(p.since)} 起`}`,
       actions: {
         "describe-node": "查看该节点的状况",
-        "explain-kubelet-log": "从 kubelet 的日志中分析原因",
+        "explain-kubelet-log":
+          "从 kubelet 的日志中分析原因（如果该节点未安装 Perennial，请直接阅读日志，或把日志复制到已安装 Perennial 的节点）",
       },
     },
     "pod-crashing": {
