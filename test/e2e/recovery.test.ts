@@ -130,6 +130,27 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     await cluster.prove();
   });
 
+  it("expired and rebooted, with one node's files regenerated without the endpoint: one renewal adds it", async () => {
+    const cluster = await getCluster();
+    cluster.setReusable(false);
+    await cluster.expire("-reboot");
+    const options = `--kubernetes-version ${cluster.version} --apiserver-advertise-address 10.78.0.21`;
+    await cluster.exec(
+      "m1",
+      "cd /etc/kubernetes && rm pki/apiserver.crt pki/apiserver.key *.conf && " +
+        `kubeadm init phase certs apiserver ${options} && kubeadm init phase kubeconfig all ${options}`,
+    );
+    const enter = enterNewDirectory();
+    await cluster.exec("m2", `${enter} && perennial init`);
+
+    const checked = await cluster.ssh("m2", `${enter} && perennial check -f cluster.yaml`);
+    await cluster.exec("m2", `${enter} && perennial renew -f cluster.yaml --yes`);
+
+    expect(checked.out).toMatch(/missing the SAN IP:10\.78\.0\.10 /);
+    // `prove` checks that no certificate has lost a name.
+    await cluster.prove();
+  });
+
   it("expired and rebooted, with certificates on a data disk: a killed recovery is resumed", async () => {
     const cluster = await getCluster();
     await cluster.expire("-reboot");

@@ -14,6 +14,7 @@ import {
 import { commonName, formatName, nameStringFaults, organizations, parseName } from "../../pki/names.ts";
 import { isSelfIssued, isSignedBy, looksSelfSigned } from "../../pki/verify.ts";
 import { type Facts, findSigningAuthority, type SlotFacts } from "../facts.ts";
+import { findMissingEndpoints } from "../nodes/endpoint-names.ts";
 import { findOtherNode } from "../nodes/other-node.ts";
 import { withoutFormerAddresses } from "./former-addresses.ts";
 
@@ -60,7 +61,7 @@ export function findCorrections(facts: Facts, slot: SlotFacts, leaf: Certificate
   };
   return {
     correction: Object.keys(correction).length === 0 ? null : correction,
-    addSans: missingNames(leaf, names),
+    addSans: missingNames(leaf, [...names, ...findMissingEndpoints(facts, slot).confirmed]),
   };
 }
 

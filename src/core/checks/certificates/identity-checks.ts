@@ -1,10 +1,12 @@
 // Checks the content of a certificate: names, usages, structure, and the permissions that it grants.
 import type { AnyFinding } from "../../model/checks/finding.ts";
+import { distinctBy } from "../../model/distinct.ts";
 import { isExpired } from "../../model/pki/validity.ts";
 import type { Correction } from "../../model/plan/certificate-step.ts";
 import { basicConstraints, extendedKeyUsages, subjectAltNames } from "../../pki/extensions.ts";
 import { commonName, formatName, nameStringFaults, organizations, parseName } from "../../pki/names.ts";
 import { isSignedBy } from "../../pki/verify.ts";
+import { findMissingEndpoints } from "../nodes/endpoint-names.ts";
 import type { ReadableSlot } from "../readable-slot.ts";
 import { findCorrections, listMissingUsages } from "./correction.ts";
 import { withoutFormerAddresses } from "./former-addresses.ts";
@@ -91,7 +93,11 @@ export function sanMissing({ facts, leaf, report, context }: ReadableSlot): read
   const lacking = facts.slot.expected.sans.filter(
     (san) => !present.has(`${san.kind}:${san.value.toLowerCase()}`),
   );
-  const missing = withoutFormerAddresses(context.facts, facts, lacking);
+  const { confirmed, unconfirmed } = findMissingEndpoints(context.facts, facts);
+  const missing = distinctBy(
+    [...withoutFormerAddresses(context.facts, facts, lacking), ...confirmed, ...unconfirmed],
+    ({ value }) => value.toLowerCase(),
+  );
   return missing.length === 0 ? [] : [report("san-missing", "warning", { missing })];
 }
 

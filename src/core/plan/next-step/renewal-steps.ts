@@ -1,6 +1,8 @@
 // Chooses the renewal to recommend. Each one is tried with the planner first. Pure.
+import type { Facts } from "../../checks/facts.ts";
 import { isFixedByRenewal } from "../../checks/fixed-by-renewal.ts";
 import { withPersonalUser } from "../../checks/kubeconfigs/user-credential.ts";
+import { findMissingEndpoints } from "../../checks/nodes/endpoint-names.ts";
 import { isRenewableByName } from "../../checks/obstacle.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import type { NextStep, Peers, Renewal } from "../../model/checks/next-step.ts";
@@ -167,8 +169,10 @@ export function withCorrections(renewal: RenewStep, situation: SituationWithFact
   const slots = corrections.slots.every((id) => due.some(({ slot }) => slot === id))
     ? []
     : distinct([...due.map(({ slot }) => slot), ...corrections.slots]);
-  // A certificate that is renewed anyway gets its missing SANs.
-  const addSans = corrections.addSans.filter((san) => !due.some(({ slot }) => slot === san.slot));
+  // A certificate that is renewed anyway gets its missing SANs, except those that only workers use.
+  const addSans = corrections.addSans.filter(
+    (san) => !due.some(({ slot }) => slot === san.slot) || isUnconfirmed(situation.facts, san),
+  );
   const combined = { ...renewal, slots, addSans };
   const planned = situation.plan(combined);
   if (planned?.refusals.length !== 0) return renewal;
@@ -177,6 +181,13 @@ export function withCorrections(renewal: RenewStep, situation: SituationWithFact
       action === "keep" && decisions.some((one) => one.slot === slot && one.action === "follow"),
   );
   return leavesCopies ? { ...combined, thenUpdatesCopies: true } : combined;
+}
+
+function isUnconfirmed(facts: Facts, { slot, value }: Renewal["addSans"][number]): boolean {
+  const found = facts.slots.get(slot ?? "");
+  return (
+    found !== undefined && findMissingEndpoints(facts, found).unconfirmed.some((san) => san.value === value)
+  );
 }
 
 /** Checks whether renewing the certificate by name resolves the finding, although the certificate is not due. */

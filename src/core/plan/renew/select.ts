@@ -23,6 +23,7 @@ import {
   isRenewedOnlyByName,
   withPersonalUser,
 } from "../../checks/kubeconfigs/user-credential.ts";
+import { findMissingEndpoints } from "../../checks/nodes/endpoint-names.ts";
 import { findOtherNode } from "../../checks/nodes/other-node.ts";
 import { isWorkersOnly } from "../../checks/obstacle.ts";
 import type { NodeName } from "../../model/address.ts";
@@ -272,6 +273,7 @@ function reasonsFor(
     ...refusedUsages(slot, leaf),
     ...copiedFromOtherNode(facts, slot, leaf),
     ...subjectOfCa(facts, slot, leaf),
+    ...missingEndpoints(facts, slot, request),
     ...(isNotYetValid(leaf, facts.at) ? [{ code: "not-yet-valid", notBefore: leaf.notBefore } as const] : []),
   ];
 }
@@ -284,6 +286,15 @@ function refusedUsages({ slot }: SlotFacts, leaf: Certificate): readonly RenewRe
 function copiedFromOtherNode(facts: Facts, { slot }: SlotFacts, leaf: Certificate): readonly RenewReason[] {
   const node = findOtherNode(facts, slot, leaf);
   return node === null ? [] : [{ code: "issued-for-other-node", node }];
+}
+
+/** Returns a reason to renew an API server's certificate that lacks the cluster's endpoint. A requested name has its own. */
+function missingEndpoints(facts: Facts, slot: SlotFacts, request: RenewRequest): readonly RenewReason[] {
+  const requested = new Set(sansFor(slot.slot, request).map(({ value }) => value));
+  const sans = findMissingEndpoints(facts, slot).confirmed.flatMap(({ value }) =>
+    requested.has(value) ? [] : value,
+  );
+  return sans.length === 0 ? [] : [{ code: "san-added", sans }];
 }
 
 /** Returns a reason to renew a serving certificate that OpenSSL takes for self-signed, if a renewal gives it another subject. */
