@@ -26,10 +26,16 @@ it.each([
 
   const { decisions } = JSON.parse((await runCli(["plan", ...target, "-o", "json"])).out) as Plan;
 
+  // The scheduler and the controller manager connect to their node's address.
+  const added = name === "apiserver" ? [{ code: "san-added", sans: ["192.0.2.13"] }] : [];
   expect(
     decisions.filter(({ reasons }) => reasons.some(({ code }) => code === "issued-for-other-node")),
   ).toEqual([
-    { slot: `m3/${name}`, action: "renew", reasons: [{ code: "issued-for-other-node", node: "m1" }] },
+    {
+      slot: `m3/${name}`,
+      action: "renew",
+      reasons: [{ code: "issued-for-other-node", node: "m1" }, ...added],
+    },
   ]);
   expect(await runCli([...renew, ...target])).toMatchObject({ code: 0 });
   for (const path of files.filter((one) => one.endsWith(".crt")))
