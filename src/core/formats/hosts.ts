@@ -10,6 +10,18 @@ export function toCanonicalIp(text: string): string | null {
   return bytes === undefined ? null : formatIpAddress(bytes);
 }
 
+/** Returns the canonical form of an IP address, which may be in brackets, or of a host name. */
+export function canonicalizeHost(host: string): string {
+  return toCanonicalIp(host.replace(/^\[|\]$/g, "")) ?? host.toLowerCase();
+}
+
+/** Checks whether these canonical SANs are valid for a host. `*.example` covers one label (RFC 6125 section 6.4.3). */
+export function coversHost(names: readonly string[], host: string): boolean {
+  const name = canonicalizeHost(host);
+  if (names.includes(name)) return true;
+  return toCanonicalIp(name) === null && names.includes(name.replace(/^[^.]+\./, "*."));
+}
+
 /** Checks whether a host is an IP address in 127.0.0.0/8, or ::1. */
 export function isLoopbackAddress(host: string): boolean {
   return /^(?:127\.|::1$)/.test(toCanonicalIp(host) ?? "");
@@ -36,7 +48,7 @@ export function toEndpointHost(endpoint: string): string {
 }
 
 export function replaceHost(host: string, replacements: readonly Replacement[]): string {
-  const canonical = toCanonicalIp(host) ?? host.toLowerCase();
+  const canonical = canonicalizeHost(host);
   return replacements.find(({ from }) => from === canonical)?.to ?? host;
 }
 

@@ -1,9 +1,9 @@
 // Determines which nodes take part in adding a subject alternative name to a certificate.
+import { canonicalizeHost } from "../../formats/hosts.ts";
 import type { DiagnosisStep } from "../../model/checks/diagnosis.ts";
 import type { SlotId } from "../../model/pki/inventory.ts";
 import { memberCountBeyondNode } from "../nodes/several-members.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
-import { canonicalizeHost } from "./node-addresses.ts";
 
 /** Returns the renewal that adds `name`. Any API server may answer for a name that is not one node's own. */
 export function addNameStep(

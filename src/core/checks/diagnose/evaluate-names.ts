@@ -1,4 +1,5 @@
 // Evaluates host name mismatches: which certificate lacks the name, on this node or on the host that presented it.
+import { canonicalizeHost, coversHost } from "../../formats/hosts.ts";
 import type { Evidence, Symptom } from "../../model/checks/diagnosis.ts";
 import { subjectAltNames } from "../../pki/extensions.ts";
 import { tryParseIpAddress } from "../../pki/ip-address.ts";
@@ -10,7 +11,7 @@ import { findCandidateSlotNames } from "./candidate-slots.ts";
 import { type DiagnosisDraft, logEvidence } from "./draft.ts";
 import { isApiServerName } from "./holder.ts";
 import { type NodeKnowledge, toConcernedCertificate, storedLeaf, slotsNamed } from "./knowledge.ts";
-import { canonicalizeHost, isEtcdMember, isLocalTarget, isThisNode } from "./node-addresses.ts";
+import { isEtcdMember, isLocalTarget, isThisNode } from "./node-addresses.ts";
 import { recoveryStep } from "./recovery-step.ts";
 
 const cause = "wrong-name";
@@ -197,15 +198,7 @@ function isListed(slot: SlotFacts, names: readonly string[]): boolean {
 }
 
 function hasName(slot: SlotFacts, wanted: string): boolean {
-  const name = canonicalizeHost(wanted);
-  return (
-    sansOf(slot, "ip").includes(name) || sansOf(slot, "dns").some((own) => own === name || covers(own, name))
-  );
-}
-
-/** Matches a wildcard name. `*.example` covers one label (RFC 6125 section 6.4.3). */
-function covers(pattern: string, name: string): boolean {
-  return pattern.startsWith("*.") && name.split(".").slice(1).join(".") === pattern.slice(2);
+  return coversHost([...sansOf(slot, "ip"), ...sansOf(slot, "dns")], wanted);
 }
 
 function sansOf(slot: SlotFacts, kind: "ip" | "dns"): readonly string[] {

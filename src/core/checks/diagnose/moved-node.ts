@@ -1,8 +1,8 @@
 // Diagnoses a node that no longer has an address with which it is configured.
+import { canonicalizeHost } from "../../formats/hosts.ts";
 import type { Symptom } from "../../model/checks/diagnosis.ts";
 import { type DiagnosisDraft, logEvidence } from "./draft.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
-import { canonicalizeHost } from "./node-addresses.ts";
 
 export function diagnoseLostAddresses({ findings }: NodeKnowledge): readonly DiagnosisDraft[] {
   return findings

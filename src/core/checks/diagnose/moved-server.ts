@@ -1,9 +1,9 @@
 // Diagnoses kubeconfigs that still connect to a previous address of the API server.
+import { canonicalizeHost } from "../../formats/hosts.ts";
 import type { DiagnosisStep, Symptom } from "../../model/checks/diagnosis.ts";
 import type { AnyFinding } from "../../model/checks/finding.ts";
 import { type DiagnosisDraft, logEvidence } from "./draft.ts";
 import { type NodeKnowledge, findConcernedCertificate } from "./knowledge.ts";
-import { canonicalizeHost } from "./node-addresses.ts";
 
 type Moved = Extract<AnyFinding, { readonly code: "server-has-moved" }>;
 

@@ -1,15 +1,9 @@
 // Determines which addresses and host names in a log line belong to this node.
-import { isLoopback } from "../../formats/hosts.ts";
+import { canonicalizeHost, isLoopback } from "../../formats/hosts.ts";
 import { subjectAltNames } from "../../pki/extensions.ts";
-import { formatIpAddress, tryParseIpAddress } from "../../pki/ip-address.ts";
+import { tryParseIpAddress } from "../../pki/ip-address.ts";
 import type { SlotFacts } from "../facts.ts";
 import { type NodeKnowledge, storedLeaf, slotsNamed } from "./knowledge.ts";
-
-/** Returns the canonical form of an IP address or host name. */
-export function canonicalizeHost(name: string): string {
-  const address = tryParseIpAddress(name.replace(/^\[|\]$/g, ""));
-  return address === undefined ? name.toLowerCase() : formatIpAddress(address);
-}
 
 /** Checks whether a host in a log line means the machine that wrote it. A connection to an unspecified address stays local too. */
 export function isLocalTarget(host: string): boolean {

@@ -1,5 +1,11 @@
 // Finds the names by which the cluster's nodes reach the API, and that an API server's certificate lacks. Pure.
-import { isLoopback, toCanonicalIp, tryParseEndpoint } from "../../formats/hosts.ts";
+import {
+  canonicalizeHost,
+  coversHost,
+  isLoopback,
+  toCanonicalIp,
+  tryParseEndpoint,
+} from "../../formats/hosts.ts";
 import type { NodeName } from "../../model/address.ts";
 import { distinctBy } from "../../model/distinct.ts";
 import { memoize } from "../../model/memoize.ts";
@@ -8,7 +14,7 @@ import type { Certificate } from "../../pki/certificate.ts";
 import { subjectAltNames } from "../../pki/extensions.ts";
 import { isSignedBy } from "../../pki/verify.ts";
 import { withoutFormerAddresses } from "../certificates/former-addresses.ts";
-import { type Facts, isExpectedOrPresent, type SlotFacts } from "../facts.ts";
+import { type Facts, isExpectedOrPresent, type SlotFacts, workerFlag } from "../facts.ts";
 
 export interface MissingEndpoints {
   /** The names that the node itself uses, or that another API server's certificate has. A renewal adds them. */
@@ -25,6 +31,8 @@ interface Use extends ExpectedSan {
 interface Server {
   readonly node: NodeName;
   readonly leaf: Certificate | null;
+  /** The SANs of `leaf`, in canonical form. */
+  readonly names: readonly string[];
   /** The node's name, and the addresses that its API server and etcd member advertise. */
   readonly own: ReadonlySet<string>;
 }
@@ -40,10 +48,11 @@ export function findMissingEndpoints(facts: Facts, found: SlotFacts): MissingEnd
   if (self?.leaf == null) return { confirmed: [], unconfirmed: [] };
   const { leaf } = self;
   const isServer = ({ node }: Use): boolean => servers.some((server) => server.node === node);
-  const listHolders = ({ value }: Use): readonly Server[] => servers.filter((one) => isValidFor(one, value));
+  const listHolders = ({ value }: Use): readonly Server[] =>
+    servers.filter(({ names }) => coversHost(names, value));
   const lacking = listUses(facts).filter(
     (use) =>
-      !isValidFor(self, use.value) &&
+      !coversHost(self.names, use.value) &&
       // On a worker, a loopback address is a proxy for all API servers.
       !(isLoopback(use.value) && isServer(use) && use.node !== self.node) &&
       !servers.some((other) => other !== self && other.own.has(use.value)) &&
@@ -77,29 +86,21 @@ function hasReadAllServers({ inventory }: Facts, servers: readonly Server[]): bo
   );
 }
 
-function toComparable(host: string): string {
-  return toCanonicalIp(host) ?? host.toLowerCase();
-}
-
-function isValidFor({ leaf }: Server, host: string): boolean {
-  const wildcard = toCanonicalIp(host) === null ? host.replace(/^[^.]+/, "*") : host;
-  const names = leaf === null ? [] : subjectAltNames(leaf).map(({ value }) => toComparable(value));
-  return names.includes(host) || names.includes(wildcard);
-}
-
-const listServers = memoize(({ slots, inventory }: Facts): readonly Server[] => {
-  const all = [...slots.values()];
-  const nodes = new Set(inventory.nodes.flatMap(({ node, isWorker }) => (isWorker ? [] : node)));
+const listServers = memoize((facts: Facts): readonly Server[] => {
+  const all = [...facts.slots.values()];
   return all
-    .filter((one) => one.slot.name === "apiserver" && nodes.has(one.slot.node) && isExpectedOrPresent(one))
+    .filter((one) => one.slot.name === "apiserver" && isExpectedOrPresent(one))
+    .filter(({ slot }) => !workerFlag(facts, slot.node).isWorker)
     .map(({ slot: { node }, certificate }) => {
       const advertised = all
         .flatMap(({ slot }) => (slot.node === node ? slot.expected.sans : []))
         .filter(({ source, value }) => /^--[a-z-]*advertise/.test(source) && !isLoopback(value));
+      const leaf = certificate.state === "present" ? certificate.value.leaf : null;
       return {
         node,
-        leaf: certificate.state === "present" ? certificate.value.leaf : null,
-        own: new Set([node, ...advertised.map(({ value }) => value)].map(toComparable)),
+        leaf,
+        names: leaf === null ? [] : subjectAltNames(leaf).map(({ value }) => canonicalizeHost(value)),
+        own: new Set([node, ...advertised.map(({ value }) => value)].map(canonicalizeHost)),
       };
     });
 });
@@ -111,7 +112,7 @@ const listUses = memoize(({ slots, kubeconfigs = [] }: Facts): readonly Use[] =>
     if (management !== "renew" && management !== "kubelet") return [];
     const host = entries.get(id)?.serverName ?? tryParseEndpoint(cluster?.server ?? "")?.host;
     if (cluster === undefined || host === undefined || /^(?:0\.0\.0\.0|::)$/.test(host)) return [];
-    const value = toComparable(host);
+    const value = canonicalizeHost(host);
     const source = `${cluster.object.address.path} on ${node}`;
     const kind = toCanonicalIp(value) === null ? "dns" : "ip";
     return [{ node, kind, value, source, trusted: trusted ?? cluster.named?.certificates ?? [] } as const];
