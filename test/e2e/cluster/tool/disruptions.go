@@ -20,25 +20,35 @@ func watchClient(identities ...tls.Certificate) *http.Client {
 
 // watchAPIServer prints "ready" when /readyz passes, and "stopped" when the listener has closed.
 func watchAPIServer(host, address, kubeconfig string) {
-	client, server := watchClient(), "https://"+net.JoinHostPort(address, "6443")
+	listener := net.JoinHostPort(address, "6443")
+	client, server := watchClient(), "https://"+listener
 	admin := &apiClient{kubeconfig: kubeconfig, address: server, keepConnection: true, timeout: 2 * time.Second}
-	await := func(event, path string, isReached func(error) bool) {
-		for ; ; time.Sleep(interval / 2) {
-			request := must(http.NewRequest("GET", server+path, nil))
-			request.Close = true // a connection that was opened during the shutdown can outlive the listener
-			_, err := send(client, request)
-			if status := (*statusError)(nil); event == "ready" && errors.As(err, &status) && status.StatusCode == http.StatusUnauthorized {
-				_, err = admin.do("GET", path, "") // anonymous access is disabled
-			}
-			if isReached(err) {
-				printJSON(object{"type": event, "host": host, "at": time.Now().UnixMilli()})
-				return
-			}
+	isReady := func() bool {
+		request := must(http.NewRequest("GET", server+"/readyz", nil))
+		request.Close = true // a connection that was opened during the shutdown can outlive the listener
+		_, err := send(client, request)
+		if status := (*statusError)(nil); errors.As(err, &status) && status.StatusCode == http.StatusUnauthorized {
+			_, err = admin.do("GET", "/readyz", "") // anonymous access is disabled
 		}
+		return err == nil
+	}
+	// This probe runs most of the time. A TLS handshake for each would take CPU time from the servers that it observes.
+	isStopped := func() bool {
+		connection, err := net.DialTimeout("tcp", listener, 2*time.Second)
+		if err == nil {
+			connection.Close()
+		}
+		return errors.Is(err, syscall.ECONNREFUSED)
+	}
+	await := func(event string, isReached func() bool) {
+		for !isReached() {
+			time.Sleep(interval / 2)
+		}
+		printJSON(object{"type": event, "host": host, "at": time.Now().UnixMilli()})
 	}
 	for {
-		await("ready", "/readyz", func(err error) bool { return err == nil })
-		await("stopped", "/version", func(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) })
+		await("ready", isReady)
+		await("stopped", isStopped)
 	}
 }
 
