@@ -70,10 +70,18 @@ install_with_kubeadm() {
   init_first_node "$certificate_key"
   for host in ${CONTROL#m1}; do join_node "$host" "$certificate_key"; done
   in_parallel "${NODES#"$CONTROL"}" join_node
-  # Before 1.29, etcd briefly loses its quorum when the second member joins, which can leave the first API server with dead watches.
-  [ "$MINOR" -ge 29 ] || [ "$CONTROL" = m1 ] || restart_containers m1 kube-apiserver
+  [ "$MINOR" -ge 29 ] || [ "$CONTROL" = m1 ] || replace_dead_watches
   for host in $CONTROL; do cp "$host/$KUBE/admin.conf" "$host/root/.kube/config"; done
   [ "$API_KIND" != encrypted ] || harden_api_servers
+}
+
+# Before 1.29, an interruption of etcd can leave an API server with a watch that never delivers another event.
+# Stacked etcd loses its quorum when the second member joins. Kubespray's members, which all API servers use, restart after each join.
+replace_dead_watches() {
+  local hosts=m1
+  ! is_kubespray || hosts=$CONTROL
+  in_parallel "$hosts" restart_containers kube-apiserver
+  wait_for "the API servers are ready" 240 each "$hosts" api_is_ready
 }
 
 init_first_node() {
