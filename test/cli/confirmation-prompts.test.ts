@@ -1,5 +1,5 @@
 // Confirmation prompts before a change, and the messages when there is no terminal.
-import { mkdtempSync } from "node:fs";
+import { appendFileSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -103,6 +103,17 @@ describe("a node without runs", () => {
     expect(result).toMatchObject({ code: 4 });
     expect(result.err).toMatch(catalogPattern(en.errors["run-not-open"], { state: "succeeded" }));
   });
+});
+
+it("advises to repeat a renewal whose files changed during the prompt, and that succeeds", async () => {
+  const root = expiredMaster();
+  const args = ["renew", "--root", root];
+  const onPrompt = (): void => appendFileSync(join(root, "etc/kubernetes/pki/apiserver.crt"), "\n");
+  const stale = await runCli(args, { answer: "yes", onPrompt });
+  expect(stale).toMatchObject({ code: 4 });
+  expect(stale.err).toContain(en.errors["plan-stale"]({ differences: [] }));
+  expect(stale.err.trimEnd().split("\n").at(-1)).toBe(`hint: ${en.actions["repeat-to-plan"]}`);
+  expect(await runCli(args, { answer: "yes" })).toMatchObject({ code: 0 });
 });
 
 describe("a stale saved plan", () => {

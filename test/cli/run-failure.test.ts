@@ -5,6 +5,7 @@ import { AppError } from "../../src/core/model/errors.ts";
 import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
 import { rollbackRun } from "../../src/engine/rollback/rollback-run.ts";
 import { runPlan } from "../../src/engine/run/run-plan.ts";
+import { en } from "../../src/report/catalog/en.ts";
 import { manyScene } from "../support/multi-node-plans.ts";
 
 it("advises no new plan while a run whose sources have changed is open", async () => {
@@ -21,6 +22,7 @@ it("advises no new plan while a run whose sources have changed is open", async (
   const lines: string[] = [];
   reportFailure(result, { plan, targetArgs: [], io: { lang: "en", err: (line) => void lines.push(line) } });
   expect(lines.join("").match(/perennial \w+/g)).toEqual(["perennial rollback", "perennial resume"]);
+  expect(lines.join("")).not.toContain(en.actions["repeat-to-plan"]);
 });
 
 it("ends with a rollback, which works, if etcd has a member that the plan lacks", async () => {

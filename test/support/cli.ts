@@ -18,6 +18,8 @@ export interface CliOptions {
   readonly isMachineClock?: boolean;
   /** The response to a prompt. Without it, the session is not interactive. */
   readonly answer?: string;
+  /** Called before a prompt gets its response. */
+  readonly onPrompt?: () => unknown;
   /** The responses to password prompts, in order. */
   readonly secrets?: readonly string[];
   readonly input?: Uint8Array;
@@ -58,6 +60,7 @@ export async function runCli(words: readonly string[], options: CliOptions = {})
     width: options.width ?? null,
     prompt: async (question) => {
       err.push(question);
+      options.onPrompt?.();
       return options.answer ?? "";
     },
     askSecret: async () => secrets.shift() ?? "",

@@ -83,6 +83,7 @@ const onlyBeforeChanges: ReadonlySet<Action["code"]> = new Set([
   "nothing-changed",
   "no-live-file-changed",
   "new-plan",
+  "repeat-to-plan",
 ] as const);
 
 function adviseOpenRun(

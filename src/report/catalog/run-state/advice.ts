@@ -111,7 +111,7 @@ export const runStateAdvice = {
   errors: {
     locked: adviseLock,
     "lock-lost": (_, tool) => [run("list-both-runs", tool("runs list")), checkAgain(tool)],
-    "plan-stale": (_, tool) => [nothingChanged(), newPlan(tool)],
+    "plan-stale": (_, tool) => [nothingChanged(), newPlan(tool), note("repeat-to-plan")],
     "plan-done": ({ run: id }, tool) => [
       showRun(id, tool),
       run("check-current-state", tool("check")),

@@ -291,7 +291,8 @@ export const runStateWords = {
     },
   },
   actions: {
-    "new-plan": "create a new plan and have it approved; never edit a plan manually",
+    "new-plan": "to replace a saved plan, create a new one and have it approved; never edit a plan manually",
+    "repeat-to-plan": "if you did not apply a saved plan, repeat the same command, which plans again",
     "no-live-file-changed": "no file in use was changed",
     "check-current-state": "check the current state of the certificates",
   },

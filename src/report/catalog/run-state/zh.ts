@@ -266,7 +266,8 @@ export const runStateWords: Translation<typeof englishWords> = {
     },
   },
   actions: {
-    "new-plan": "请重新生成计划并提交审批；切勿手动编辑计划",
+    "new-plan": "如需替换已保存的计划，请重新生成计划并提交审批；切勿手动编辑计划",
+    "repeat-to-plan": "如果执行的不是已保存的计划，请重新执行同一条命令，它会重新生成计划",
     "no-live-file-changed": "未更改任何正在使用的文件",
     "check-current-state": "检查证书的当前状态",
   },
