@@ -140,6 +140,12 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
       "cd /etc/kubernetes && rm pki/apiserver.crt pki/apiserver.key *.conf && " +
         `kubeadm init phase certs apiserver ${options} && kubeadm init phase kubeconfig all ${options}`,
     );
+    // At its next start, the kubelet stores the new certificate, which would make a plan stale.
+    await cluster.exec(
+      "m1",
+      "systemctl restart kubelet && timeout 60 sh -c 'until openssl x509 -noout -checkend 0 " +
+        "-in /var/lib/kubelet/pki/kubelet-client-current.pem; do sleep 1; done'",
+    );
     const enter = enterNewDirectory();
     await cluster.exec("m2", `${enter} && perennial init`);
 
