@@ -3,8 +3,17 @@
 
 has_ecdsa_keys() { [ "$API_KIND" = ecdsa ]; }
 
-# Prints the environment of etcd and the API servers. With Go's defaults, five of each with 400 MiB of data need more than 24 GiB.
-server_environment() { [ "$API_KIND" != large ] || echo GOMEMLIMIT=1400MiB; }
+# Prints the environment of etcd, the API servers and all units.
+server_environment() {
+  if [ "$API_KIND" = large ]; then
+    # With Go's defaults, five of each with 400 MiB of data need more than 24 GiB.
+    echo GOMEMLIMIT=1400MiB
+  elif is_control_plane m5; then
+    # Five control planes under load use over half of two cores, so starting a few pods can starve etcd's leader.
+    # With one running thread per process, they use about a fifth less.
+    echo GOMAXPROCS=1
+  fi
+}
 
 # A site's data is older than the last compaction. Otherwise, each watch that resumes after a member's restart makes another member
 # read all 400 MiB while it blocks writes.
