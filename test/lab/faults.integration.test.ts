@@ -43,6 +43,14 @@ function replaceProgram(host: string, name: string, script: string): () => void 
   return () => rmSync(path);
 }
 
+/** Overrides a program on all hosts. This must precede the run, because a shell remembers where it has found a program. */
+function replaceEverywhere(name: string, script: string): () => void {
+  const repairs = masters.map((host) => replaceProgram(host, name, script));
+  return () => {
+    for (const repair of repairs) repair();
+  };
+}
+
 describe("failures on three control-plane nodes", needs("lab-hosts"), () => {
   beforeAll(async () => {
     expect(await lab.up("--ipv6")).toMatchObject({ code: 0, err: "" });
@@ -144,7 +152,7 @@ describe("failures on three control-plane nodes", needs("lab-hosts"), () => {
   );
 
   it("refuses an unreachable node, or skips it and reports that", long, async () => {
-    const [, second] = lab.order();
+    const [, second] = await lab.order();
     const before = lab.files(scheduler);
     lab.link(second, "down");
     const refused = await lab.perennial(...renewal);
@@ -167,7 +175,7 @@ describe("failures on three control-plane nodes", needs("lab-hosts"), () => {
     "names a member that is down before the start in the gate, with the quorum calculation",
     long,
     async () => {
-      const [first, , last] = lab.order();
+      const [first, , last] = await lab.order();
       const before = lab.files(scheduler);
       // A plan that is made later has the start of that member among its steps.
       const plan = await lab.hurriedPlan({ gate: 3 }, "scheduler.conf");
@@ -239,25 +247,27 @@ describe("failures on three control-plane nodes", needs("lab-hosts"), () => {
     "resumes without repeating a node after the tool and the remote shell die mid-pair on a slow link",
     long,
     async () => {
-      const [first, second, last] = lab.order();
       const pair = [`${client}.key`, `${client}.crt`];
       const before = lab.files(...pair);
-      lab.slow(second);
       // The remote shell waits before the second file of the pair, until the test kills it.
-      const held = lab.path(second, "run/held");
-      const repair = replaceProgram(
-        second,
+      const repair = replaceEverywhere(
         "mv",
-        'case "$PWD $*" in "/etc/kubernetes/pki/etcd "*healthcheck-client.crt)\n' +
+        '[ -e /run/armed ] && case "$PWD $*" in "/etc/kubernetes/pki/etcd "*healthcheck-client.crt)\n' +
           "  : >/run/held; while [ -e /run/held ]; do sleep 0.1; done; kill -9 0 ;;\nesac\n" +
           'exec /bin/mv "$@"',
       );
       const words = ["renew", "etcd-healthcheck-client", "--yes"];
-      const tool = lab.start(words);
+      const tool = await lab.heldAt("run.before-gate:3", [...words, "-o", "json"]);
+      const [first, second, last] = await tool.order();
+      const [armed, held] = [lab.path(second, "run/armed"), lab.path(second, "run/held")];
+      writeFileSync(armed, "");
+      lab.slow(second);
+      tool.letGo();
       await expect.poll(() => existsSync(held), { timeout: 120_000, interval: 50 }).toBe(true);
-      tool.child.kill("SIGKILL");
+      tool.kill();
       expect(await tool.ended).toMatchObject({ signal: "SIGKILL" });
       rmSync(held);
+      rmSync(armed);
       repair();
       const cut = lab.files(...pair);
       expect(cut[`${second}/${client}.key`]).not.toBe(before[`${second}/${client}.key`]);
@@ -279,9 +289,9 @@ describe("failures on three control-plane nodes", needs("lab-hosts"), () => {
     "keeps a file that another process writes during the roll, and does not touch the other nodes",
     long,
     async () => {
-      const [first, second, last] = lab.order();
       const before = lab.files(scheduler);
       const run = await lab.heldAt("run.before-swap:2", [...renewal, "-o", "json"]);
+      const [first, second, last] = await run.order();
       const path = lab.path(second, scheduler);
       copyFileSync(path, `${path}.kept`);
       appendFileSync(path, "# a colleague was here\n");
@@ -312,18 +322,19 @@ describe("failures on three control-plane nodes", needs("lab-hosts"), () => {
     "the advice closes the run if the remote shell dies from %s on",
     long,
     async (point, advice) => {
-      const [, second] = lab.order();
-      const mark = lab.path(second, "run/held");
-      const repair = replaceProgram(
-        second,
+      const repair = replaceEverywhere(
         "sha256sum",
         '[ -e /run/held ] && kill -9 0\nexec /usr/bin/sha256sum "$@"',
       );
       const run = await lab.heldAt(point, [...renewal, "-o", "json"]);
+      // Files are staged on all nodes at once, before the run chooses their order.
+      const [, second] = point === "run.before-stage" ? masters : await run.order();
+      const mark = lab.path(second, "run/held");
       writeFileSync(mark, "");
       run.letGo();
       await typeAdvice(advice, await run.ended, { first: () => rmSync(mark) }).finally(repair);
-      expect(await runCli(lab.words("check"))).toMatchObject({ code: 0 });
+      const { code, out, err } = await runCli(lab.words("check"));
+      expect(code, out + err).toBe(0);
     },
   );
 
@@ -331,9 +342,9 @@ describe("failures on three control-plane nodes", needs("lab-hosts"), () => {
     "reports progress if a connection drops during the roll, leaves the other nodes alone, and resumes",
     long,
     async () => {
-      const [first, second, last] = lab.order();
       const before = lab.files(scheduler);
-      const run = await lab.heldAt("run.before-bounce:2", renewal);
+      const run = await lab.heldAt("run.before-bounce:2", [...renewal, "-o", "json"]);
+      const [first, second, last] = await run.order();
       await lab.blockSsh(second);
       run.letGo();
       const { code, err } = await run.ended;

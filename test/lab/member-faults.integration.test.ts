@@ -84,7 +84,7 @@ describe("three etcd members that must be restarted", needs("lab-hosts"), () => 
     "are stopped one by one under write load, the leader last after a handover, and no write fails or is lost",
     long,
     async () => {
-      const [, , leader] = lab.order();
+      const [, , leader] = await lab.order();
       const before = lab.files(served);
       const { members, writes, samples } = await underLoad(async () => {
         const { code, out, err } = await lab.perennial(
@@ -123,7 +123,7 @@ describe("three etcd members that must be restarted", needs("lab-hosts"), () => 
   // `npm test` has the kills of test/crash/engine-cluster.test.ts.
   if (isExhaustive)
     it("resume first starts a member if the tool was killed between its stop and start", long, async () => {
-      const [first, second, last] = lab.order();
+      const [first, second, last] = await lab.order();
       const killed = await lab.killedAt("run.after-stop:2", ...renewal);
       expect(killed).toMatchObject({ signal: "SIGKILL" });
       expect(stopped(killed.out)).toEqual([first, second]);
@@ -143,8 +143,8 @@ describe("three etcd members that must be restarted", needs("lab-hosts"), () => 
     "the gate waits for a member that is killed during the roll, and no other is stopped meanwhile",
     long,
     async () => {
-      const [first] = lab.order();
-      const run = await lab.heldAt("run.before-gate:3", renewal);
+      const run = await lab.heldAt("run.before-gate:3", [...renewal, "-o", "json"]);
+      const [first] = await run.order();
       lab.kill(first, "etcd");
       run.letGo();
       expect(await run.ended).toMatchObject({ code: 0, err: "" });
@@ -156,8 +156,8 @@ describe("three etcd members that must be restarted", needs("lab-hosts"), () => 
     "only the node of a member that does not restart is rolled back, and it is healthy again",
     long,
     async () => {
-      const [first, second, last] = lab.order();
       const plan = await lab.hurriedPlan({ gate: 30, bounce: 8 }, "etcd-server");
+      const [first, second, last] = await lab.order();
       const before = lab.files(served);
       const repair = dislikeNewCertificates(second);
       const { code, out, err } = await lab.perennial("apply", plan, "--yes");

@@ -52,10 +52,12 @@ describe("advice for three control-plane nodes", needs("lab-hosts"), () => {
   afterEach(() => lab.down());
 
   it("closes a killed run whose file a colleague has rewritten, and the next renewal is verified", async () => {
-    const [first] = lab.order();
     const file = "etc/kubernetes/scheduler.conf";
     const renewal = ["renew", "scheduler.conf", "--yes"];
-    expect(await lab.killedAt("run.after-swap:1", ...renewal)).toMatchObject({ signal: "SIGKILL" });
+    const original = lab.files(file);
+    const killed = await lab.killedAt("run.after-swap:1", ...renewal);
+    expect(killed.signal, killed.err).toBe("SIGKILL");
+    const first = masters.find((host) => lab.hash(host, file) !== original[`${host}/${file}`]) ?? "";
     appendFileSync(lab.path(first, file), "# a colleague was here\n");
     const before = lab.files(file);
     expect(await query(...renewal)()).toMatchObject({ code: 6 });

@@ -5,6 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { vi } from "vitest";
 import type { Plan, Step } from "../../src/core/model/plan/plan.ts";
 import { digestOfPlan } from "../../src/core/plan/common/digest.ts";
 import { type GrpcConnection, openGrpc } from "../../src/drivers/network/grpc.ts";
@@ -18,13 +19,30 @@ import { etcdctl } from "./etcd-server.ts";
 export const masters = ["m1", "m2", "m3"] as const;
 export type Master = (typeof masters)[number];
 
+type Order = readonly [first: Master, second: Master, last: Master];
+
 const pki = "etc/kubernetes/pki";
 
 /** A run that waits at a failpoint. */
 export interface HeldRun {
   letGo(): void;
   kill(): void;
+  /** Returns the order that the run has chosen. The run must have `-o json`, and be held at its second node. */
+  order(): Promise<Order>;
   readonly ended: Promise<ProcessResult>;
+}
+
+function waitFor(order: () => Order): Promise<Order> {
+  return vi.waitFor(order, { timeout: 180_000, interval: 100 });
+}
+
+function orderInEvents(events: string): Order {
+  const [first, second] = [...events.matchAll(/"type":"node-started","node":"(\w+)"/g)].flatMap(([, node]) =>
+    masters.filter((host) => host === node),
+  );
+  const last = masters.find((host) => host !== first && host !== second);
+  if (!first || !second || !last) throw new Error(`the run has not reached its second node: ${events}`);
+  return [first, second, last];
 }
 
 export class FaultLab {
@@ -116,6 +134,8 @@ export class FaultLab {
     const environment = { PERENNIAL_FAILPOINT: `${failpoint}:hold=${file}` };
     const child = startCli([...words, "-f", this.file, "--state-dir", state], environment);
     const ended = finished(child);
+    let events = "";
+    child.stdout?.on("data", (chunk: Buffer) => (events += chunk.toString()));
     let result: ProcessResult | null = null;
     void ended.then((done) => (result = done));
     while (!existsSync(file)) {
@@ -128,6 +148,7 @@ export class FaultLab {
         child.kill("SIGKILL");
         rmSync(file, { force: true });
       },
+      order: () => waitFor(() => orderInEvents(events)),
       ended,
     };
   }
@@ -222,8 +243,8 @@ export class FaultLab {
       } catch {
         // The link was not throttled.
       }
-      rmSync(this.path(host, "run/held"), { force: true });
-      for (const name of ["mv", "date", "sudo", "crictl"])
+      for (const mark of ["run/armed", "run/held"]) rmSync(this.path(host, mark), { force: true });
+      for (const name of ["mv", "date", "sudo", "crictl", "sha256sum"])
         rmSync(this.path(host, `lab/sbin/${name}`), { force: true });
       this.openSsh(host);
       while (!this.canLogIn(host)) await sleep(200);
@@ -312,12 +333,17 @@ export class FaultLab {
     grpc.close();
   }
 
-  /** Returns the control-plane nodes in the order of a rolling renewal, with the etcd leader last. */
-  order(): readonly [Master, Master, Master] {
-    const leader = masters.find((host) => this.member(host).isLeader);
-    const [first, second] = masters.filter((host) => host !== leader);
-    if (!leader || !first || !second) throw new Error("etcd has no leader");
-    return [first, second, leader];
+  /**
+   * Returns the control-plane nodes in the order of a rolling renewal, with the etcd leader last. Waits during an election.
+   * A busy machine can cause another one before the renewal starts, so prefer `HeldRun.order`.
+   */
+  order(): Promise<Order> {
+    return waitFor(() => {
+      const leader = masters.find((host) => this.member(host).isLeader);
+      const [first, second] = masters.filter((host) => host !== leader);
+      if (!leader || !first || !second) throw new Error("etcd has no leader");
+      return [first, second, leader];
+    });
   }
 
   private member(host: string): { readonly id: string; readonly isLeader: boolean } {
