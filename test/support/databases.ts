@@ -143,27 +143,20 @@ interface Started {
 }
 
 function startMariadb(directory: string, port: number, hasTls: boolean): Started {
-  const data = join(directory, "data");
-  const isRoot = process.getuid?.() === 0;
-  const as = isRoot ? ["--user=root"] : [];
-  execFileSync(
-    "mariadb-install-db",
-    [
-      "--no-defaults",
-      ...as,
-      `--datadir=${data}`,
-      "--auth-root-authentication-method=normal",
-      "--skip-test-db",
-    ],
-    { stdio: "ignore" },
-  );
+  const common = [
+    "--no-defaults",
+    ...(process.getuid?.() === 0 ? ["--user=root"] : []),
+    `--datadir=${join(directory, "data")}`,
+    // A starting server deletes all temporary tables in this directory, including those of other servers.
+    `--tmpdir=${directory}`,
+  ];
+  const install = [...common, "--auth-root-authentication-method=normal", "--skip-test-db"];
+  execFileSync("mariadb-install-db", install, { stdio: ["ignore", "ignore", "pipe"] });
   const socket = join(directory, "sock");
   const child = spawn(
     programPath("mariadbd"),
     [
-      "--no-defaults",
-      ...as,
-      `--datadir=${data}`,
+      ...common,
       `--socket=${socket}`,
       "--bind-address=127.0.0.1",
       `--port=${port}`,
@@ -187,6 +180,7 @@ function startMysql(directory: string, port: number, hasTls: boolean): Started {
     ...(process.getuid?.() === 0 ? ["--user=root"] : []),
     `--basedir=${dirname(dirname(program))}`,
     `--datadir=${join(directory, "data")}`,
+    `--tmpdir=${directory}`,
     "--innodb-redo-log-capacity=8M",
     "--innodb-doublewrite=OFF",
     "--performance-schema=OFF",
