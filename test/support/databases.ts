@@ -143,13 +143,7 @@ interface Started {
 }
 
 function startMariadb(directory: string, port: number, hasTls: boolean): Started {
-  const common = [
-    "--no-defaults",
-    ...(process.getuid?.() === 0 ? ["--user=root"] : []),
-    `--datadir=${join(directory, "data")}`,
-    // A starting server deletes all temporary tables in this directory, including those of other servers.
-    `--tmpdir=${directory}`,
-  ];
+  const common = mysqlBaseFlags(directory);
   const install = [...common, "--auth-root-authentication-method=normal", "--skip-test-db"];
   execFileSync("mariadb-install-db", install, { stdio: ["ignore", "ignore", "pipe"] });
   const socket = join(directory, "sock");
@@ -168,6 +162,17 @@ function startMariadb(directory: string, port: number, hasTls: boolean): Started
   return { child, socket, user: "root" };
 }
 
+/** Returns the flags that must come first, both for the installation and for the server. */
+function mysqlBaseFlags(directory: string): readonly string[] {
+  return [
+    "--no-defaults",
+    ...(process.getuid?.() === 0 ? ["--user=root"] : []),
+    `--datadir=${join(directory, "data")}`,
+    // A starting MariaDB deletes all temporary tables in this directory, including those of other servers.
+    `--tmpdir=${directory}`,
+  ];
+}
+
 function mysqlTlsFlags(directory: string, hasTls: boolean): readonly string[] {
   return hasTls ? [`--ssl-cert=${directory}/server.crt`, `--ssl-key=${directory}/server.key`] : [];
 }
@@ -176,11 +181,8 @@ function startMysql(directory: string, port: number, hasTls: boolean): Started {
   const program = programPath("mysqld");
   const socket = join(directory, "sock");
   const common = [
-    "--no-defaults",
-    ...(process.getuid?.() === 0 ? ["--user=root"] : []),
+    ...mysqlBaseFlags(directory),
     `--basedir=${dirname(dirname(program))}`,
-    `--datadir=${join(directory, "data")}`,
-    `--tmpdir=${directory}`,
     "--innodb-redo-log-capacity=8M",
     "--innodb-doublewrite=OFF",
     "--performance-schema=OFF",
